@@ -154,8 +154,8 @@ public sealed class PinnedView : IDisposable
         )
             yield return (Row.ReadKey(key), Row.Checked(row));
         for (var i = recent.Count - 1; i >= 0; i--)
-        for (TailChange? change = recent[i]; change is not null; change = change.Next)
-            yield return (new(new(change.Main), change.Sub), change.Row);
+            foreach (var change in recent[i])
+                yield return (change.Id, change.Row);
     }
 
     public void Dispose() => snapshot.Dispose();

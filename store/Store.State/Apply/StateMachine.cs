@@ -200,7 +200,7 @@ public sealed partial class StateMachine
         trail.Add(Applied, state.Hash);
         times.Restore(engine, new(state.Revision));
         quota.RefusedCost = state.RefusedCost;
-        store.Restore(state, leases);
+        store.Restore(state, compactor.Reached, leases);
         Publish();
     }
 
@@ -228,6 +228,7 @@ public sealed partial class StateMachine
         {
             Compactions = store.Compactions,
             RowsIndexed = store.RowsIndexed,
+            IndexFoundAt = new(store.IndexFoundAt),
             TotalPutBytes = store.TotalPutBytes,
             LeaseCount = leases.Count,
             Crowded = leases.Crowded,

@@ -33,6 +33,9 @@ public sealed partial class StateView
     /// <summary>So many rows a start would read that finds the index as it was when this process began.</summary>
     public long RowsIndexed { get; internal init; }
 
+    /// <inheritdoc cref="MvccStore.IndexFoundAt"/>
+    public Revision IndexFoundAt { get; internal init; }
+
     /// <inheritdoc cref="MvccStore.TotalPutBytes"/>
     public long TotalPutBytes { get; internal init; }
 

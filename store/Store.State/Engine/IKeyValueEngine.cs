@@ -35,6 +35,7 @@ public interface IKeyValueEngine
     /// <summary>
     /// Keeps the pieces beside the tables, durably, in the place of those of the call before: what could be made anew
     /// from the tables, but not soon. It may be lost. Beside readers and writers; takes as long as the disk does.
+    /// The memory of a piece is good until the next one is asked for.
     /// </summary>
     void Save(IEnumerable<ReadOnlyMemory<byte>> pieces);
 

@@ -29,6 +29,9 @@ sealed class Compactor(ViewSources published, MvccStore store)
     /// <summary>Rows, since the start.</summary>
     public long Deleted { get; private set; }
 
+    /// <summary>No row of a later revision has been deleted.</summary>
+    public long Reached => progress.IsDone ? progress.Finished : progress.Position.Main.Value;
+
     /// <summary>Everything that may be deleted is.</summary>
     public bool IsIdle => progress.IsDone && progress.Finished == store.Compacted;
 

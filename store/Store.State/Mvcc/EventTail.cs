@@ -14,31 +14,32 @@ sealed class EventTail(long bytesMax)
 {
     const int SlotsMax = 1 << 17;
 
-    /// <summary>What the objects around the bytes of one event cost.</summary>
+    /// <summary>What one event costs beside its bytes.</summary>
     const int EventOverhead = 160;
 
-    TailChange?[] slots = new TailChange?[1024];
+    TailBatch?[] slots = new TailBatch?[1024];
+    readonly Queue<int> sizes = new();
     long first;
-    long last;
     long bytes;
 
-    /// <param name="changes">The first change of the revision, the others after it.</param>
-    public void Add(TailChange changes)
+    long Next => first + sizes.Count;
+
+    /// <param name="changes">All those of some revisions, in their order.</param>
+    public void Add(ReadOnlySpan<TailChange> changes)
     {
-        var revision = changes.Main;
-        if (last == 0)
-            first = revision;
-        last = revision;
-        if (last - first >= slots.Length)
-            MakeRoom();
-        slots[revision & (slots.Length - 1)] = changes;
-        bytes += SizeOf(changes);
-        while (bytes > bytesMax && first < last)
-            Forget();
+        if (sizes.Count == 0 && !changes.IsEmpty)
+            first = changes[0].Id.Main.Value;
+        while (!changes.IsEmpty)
+        {
+            var batch = TailBatch.StartOf(changes);
+            for (var revision = batch.First; revision <= batch.Last; revision++)
+                Add(batch, SizeOf(batch.ChangesOf(revision)));
+            changes = changes[batch.Count..];
+        }
     }
 
     /// <summary>The events of the revision when they are still here.</summary>
-    public RevisionEvents? Find(long revision) => At(revision)?.Events;
+    public RevisionEvents? Find(long revision) => At(revision)?.EventsOf(revision);
 
     public bool Has(long revision) => At(revision) is not null;
 
@@ -57,21 +58,32 @@ sealed class EventTail(long bytesMax)
         return found;
     }
 
-    /// <summary>The changes of revisions (after, to] from the newest down, each the first of its revision, as far back
-    /// as they are here without a gap.</summary>
-    public List<TailChange> Newest(long after, long to)
+    /// <summary>The changes of each revision of (after, to] from the newest down, as far back as they are here without
+    /// a gap.</summary>
+    public List<ArraySegment<TailChange>> Newest(long after, long to)
     {
-        var found = new List<TailChange>();
-        for (var revision = to; revision > after && At(revision) is { } changes; revision--)
-            found.Add(changes);
+        var found = new List<ArraySegment<TailChange>>();
+        for (var revision = to; revision > after && At(revision) is { } batch; revision--)
+            found.Add(batch.ChangesOf(revision));
         return found;
     }
 
-    TailChange? At(long revision)
+    TailBatch? At(long revision)
     {
         var ring = slots;
-        var changes = ring[revision & (ring.Length - 1)];
-        return changes?.Main == revision ? changes : null;
+        var batch = ring[revision & (ring.Length - 1)];
+        return batch is not null && revision >= batch.First && revision <= batch.Last ? batch : null;
+    }
+
+    void Add(TailBatch batch, int size)
+    {
+        if (sizes.Count == slots.Length)
+            MakeRoom();
+        slots[Next & (slots.Length - 1)] = batch;
+        sizes.Enqueue(size);
+        bytes += size;
+        while (bytes > bytesMax && sizes.Count > 1)
+            Forget();
     }
 
     void MakeRoom()
@@ -81,57 +93,87 @@ sealed class EventTail(long bytesMax)
             Forget();
             return;
         }
-        var larger = new TailChange?[slots.Length * 2];
-        for (var revision = first; revision < last; revision++)
+        var larger = new TailBatch?[slots.Length * 2];
+        for (var revision = first; revision < Next; revision++)
             larger[revision & (larger.Length - 1)] = slots[revision & (slots.Length - 1)];
         slots = larger;
     }
 
     void Forget()
     {
-        ref var slot = ref slots[first++ & (slots.Length - 1)];
-        bytes -= SizeOf(slot!);
-        slot = null;
+        slots[first++ & (slots.Length - 1)] = null;
+        bytes -= sizes.Dequeue();
     }
 
-    static long SizeOf(TailChange changes)
+    static int SizeOf(ReadOnlySpan<TailChange> changes)
     {
         long size = 0;
-        for (TailChange? change = changes; change is not null; change = change.Next)
-            size += EventOverhead + change.Row.Length + (change.Previous?.Length ?? 0);
-        return size;
+        foreach (ref readonly var change in changes)
+            size += EventOverhead + change.Row.Length + change.Previous.Length;
+        return (int)Math.Min(size, int.MaxValue);
     }
 }
 
+/// <summary>A change as the writer leaves it for watchers: references to the rows that are there anyway.</summary>
+/// <param name="Previous">The superseded row; empty if it was not at hand.</param>
+readonly record struct TailChange(RowId Id, ReadOnlyMemory<byte> Row, ReadOnlyMemory<byte> Previous);
+
 /// <summary>
-/// A change as the writer leaves it for watchers: references to the rows that are there anyway. On a member that nobody
-/// watches no more is ever made of it; what the collector has to carry from one generation to the next counts.
+/// The changes of revisions that follow each other, in one array: the collector takes its time for each object that
+/// lives on. On a member that nobody watches no more is ever made of them.
 /// </summary>
-sealed class TailChange(RowId id, ReadOnlyMemory<byte> row, ReadOnlyMemory<byte>? previous)
+sealed class TailBatch
 {
-    RevisionEvents? events;
+    /// <summary>A batch is held for as long as its last revision: so many changes beyond the tail's bytes.</summary>
+    const int ChangesMax = 64;
 
-    public long Main { get; } = id.Main.Value;
+    readonly TailChange[] changes;
+    RevisionEvents?[]? events;
 
-    public int Sub { get; } = id.Sub;
+    TailBatch(TailChange[] changes) =>
+        (this.changes, First, Last) = (changes, changes[0].Id.Main.Value, changes[^1].Id.Main.Value);
 
-    public ReadOnlyMemory<byte> Row => row;
+    public long First { get; }
 
-    /// <summary>The superseded row, if it was at hand.</summary>
-    public ReadOnlyMemory<byte>? Previous => previous;
+    public long Last { get; }
 
-    /// <summary>The next change of the same revision; set before the revision is published.</summary>
-    public TailChange? Next { get; set; }
+    public int Count => changes.Length;
 
-    /// <summary>Of the revision that begins with this change: made when first asked for. Two readers at once make the
-    /// same twice, and either will do.</summary>
-    public RevisionEvents Events => events ??= Make();
-
-    RevisionEvents Make()
+    /// <summary>Of the first revisions among the changes: a large one alone, or some small ones.</summary>
+    public static TailBatch StartOf(ReadOnlySpan<TailChange> changes)
     {
-        var all = new List<StoredEvent>(1);
-        for (var change = this; change is not null; change = change.Next)
-            all.Add(StoredEvent.Of(new(new(change.Main), change.Sub), change.Row, change.Previous));
-        return new(new(Main), all);
+        var count = Math.Min(changes.Length, ChangesMax);
+        if (count < changes.Length)
+            count -= changes[count].Id.Sub;
+        if (count == 0)
+        {
+            for (count = ChangesMax; count < changes.Length && changes[count].Id.Sub > 0; )
+                count++;
+        }
+        return new(changes[..count].ToArray());
+    }
+
+    public ArraySegment<TailChange> ChangesOf(long revision)
+    {
+        var from = IndexOf(revision);
+        return new(changes, from, IndexOf(revision + 1) - from);
+    }
+
+    /// <summary>Made when first asked for. Two readers at once make the same twice, and either will do.</summary>
+    public RevisionEvents EventsOf(long revision)
+    {
+        var made = events ??= new RevisionEvents?[Last - First + 1];
+        return made[revision - First] ??= new(new(revision), [.. ChangesOf(revision).Select(StoredEvent.Of)]);
+    }
+
+    /// <summary>Of the revision's first change. Each revision has one at least.</summary>
+    int IndexOf(long revision)
+    {
+        if (revision > Last)
+            return changes.Length;
+        var index = (int)(revision - First);
+        while (changes[index].Id.Main.Value < revision)
+            index++;
+        return index;
     }
 }

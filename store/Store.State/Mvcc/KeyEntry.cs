@@ -19,15 +19,15 @@ readonly struct OlderRow(RowId id, bool tombstone)
 
     public RowId Id => new(new(Main), subAndFlag & int.MaxValue);
 
-    public byte[] Encode()
+    public void Write(List<byte> to)
     {
-        var bytes = new byte[Bytes];
+        Span<byte> bytes = stackalloc byte[Bytes];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, Main);
-        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(8), subAndFlag);
-        return bytes;
+        BinaryPrimitives.WriteInt32LittleEndian(bytes[8..], subAndFlag);
+        to.AddRange(bytes);
     }
 
-    public static OlderRow Decode(ReadOnlySpan<byte> bytes)
+    public static OlderRow Read(ReadOnlySpan<byte> bytes)
     {
         var subAndFlag = BinaryPrimitives.ReadInt32LittleEndian(bytes[8..]);
         return new(

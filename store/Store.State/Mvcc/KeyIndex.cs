@@ -8,13 +8,27 @@ namespace Store.State;
 /// <remarks>
 /// Example: a batch of ten puts under one leaf copies the path to that leaf once, since the copies carry the running
 /// epoch and take the other nine in place. The next batch copies again, because a view may hold the first copies.
+/// <para>
+/// A hand goes round the leaves while keys change, and packs them into new slabs in their order. So old slabs become
+/// free one after the other, and nearly all bytes of the index are in memory that the garbage collector never moves.
+/// As an array for each leaf, ten million keys left holes of three times their size. To close those stopped the member
+/// for 1.5 s.
+/// </para>
 /// </remarks>
 sealed class KeyIndex
 {
-    const int Sparse = IndexNode.Capacity / 4;
-    const int Merged = IndexNode.Capacity * 3 / 4;
+    /// <summary>The hand passes a leaf for so many changes: half of the recent ones that a leaf has room for.</summary>
+    const int ChangesOfLeaf = 4;
 
+    /// <summary>A slab takes so many bytes for each key of the index, until it has its full size.</summary>
+    const long SlabBytesOfKey = 4;
+
+    readonly KeySlabs slabs = new();
     long epoch = 1;
+
+    /// <summary>The hand goes on at the leaves around this key.</summary>
+    byte[] hand = [];
+    int changesUntilHand = ChangesOfLeaf;
 
     public IndexNode Root { get; private set; } = new LeafNode(1);
 
@@ -31,31 +45,18 @@ sealed class KeyIndex
     {
         var level = leaves;
         while (level.Count > 1)
-            level = [.. level.Chunk(Merged).Select(Join)];
+            level = [.. level.Chunk(InnerNode.Capacity * 3 / 4).Select(children => InnerNode.Of(epoch, children))];
         if (level.Count == 1)
             Root = level[0];
-    }
-
-    InnerNode Join(IndexNode[] children)
-    {
-        var inner = new InnerNode(epoch);
-        foreach (var child in children)
-            inner.Insert(inner.Count, child.FirstKey, child);
-        inner.Refresh();
-        return inner;
     }
 
     /// <summary>Inserts the key or replaces what is known of it.</summary>
     public void Set(ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
     {
         Root = Set(Root, key, change, older, out var right);
-        if (right is null)
-            return;
-        var root = new InnerNode(epoch);
-        root.Insert(0, Root.FirstKey, Root);
-        root.Insert(1, right.FirstKey, right);
-        root.Refresh();
-        Root = root;
+        if (right is not null)
+            Root = InnerNode.Of(epoch, [Root, right]);
+        Changed();
     }
 
     public void Remove(ReadOnlySpan<byte> key)
@@ -65,6 +66,40 @@ sealed class KeyIndex
             Root = inner.Children[0];
         if (Root is InnerNode { Count: 0 })
             Root = new LeafNode(epoch);
+        Changed();
+    }
+
+    void Changed()
+    {
+        if (--changesUntilHand > 0)
+            return;
+        slabs.SlabBytes = (int)Math.Min(Root.Entries * SlabBytesOfKey, KeySlabs.SlabBytesMax);
+        var from = hand;
+        hand = [];
+        Root = Repack(Root, from);
+    }
+
+    /// <summary>Packs the leaves that have the same parent as that of the key, and moves the hand behind
+    /// them.</summary>
+    IndexNode Repack(IndexNode node, byte[] key)
+    {
+        if (node is LeafNode leaf)
+        {
+            changesUntilHand += ChangesOfLeaf;
+            // Such a leaf has an array of its own, which is dear to copy.
+            if (leaf.Bytes > IndexNode.BytesMax && !leaf.HasRecent)
+                return leaf;
+            leaf = (LeafNode)leaf.Editable(epoch);
+            leaf.Repack(leaf.Bytes > IndexNode.BytesMax ? null : slabs);
+            return leaf;
+        }
+        var inner = (InnerNode)node.Editable(epoch);
+        var (first, count) = inner.Children[0] is LeafNode ? (0, inner.Count) : (inner.ChildSlot(key), 1);
+        if (first + count < inner.Count)
+            hand = inner.SeparatorAt(first + count);
+        foreach (ref var child in inner.Children.Slice(first, count))
+            child = Repack(child, key);
+        return inner;
     }
 
     IndexNode Set(IndexNode node, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older, out IndexNode? right) =>
@@ -83,7 +118,7 @@ sealed class KeyIndex
         right = null;
         var slot = leaf.LowerBound(key, out var found);
         var target = leaf;
-        if (leaf.IsLarge || (!found && leaf.Count == IndexNode.Capacity))
+        if (leaf.IsLarge || (!found && leaf.Count == LeafNode.Capacity))
         {
             // Keys that come in order leave full leaves behind; others split in the middle.
             var at = slot == leaf.Count ? leaf.Count - 1 : leaf.Count / 2;
@@ -116,7 +151,7 @@ sealed class KeyIndex
         inner.MaxMod = Math.Max(inner.MaxMod, change.Id.Main.Value);
         if (split is null)
             return inner;
-        if (inner.Count < IndexNode.Capacity)
+        if (inner.Count < InnerNode.Capacity)
             inner.Insert(slot + 1, split.FirstKey, split);
         else
         {
@@ -145,31 +180,20 @@ sealed class KeyIndex
         inner.Children[slot] = Remove(inner.Children[slot], key);
         if (inner.Children[slot].Count == 0)
             inner.RemoveAt(slot);
-        else if (inner.Children[slot].Count < Sparse)
+        else if (inner.Children[slot].Count < inner.Children[slot].Room / 4)
             MergeWithNeighbour(inner, slot);
         inner.Refresh();
         return inner;
     }
 
-    void MergeWithNeighbour(InnerNode inner, int slot)
+    static void MergeWithNeighbour(InnerNode inner, int slot)
     {
         if (slot + 1 == inner.Count)
             slot--;
         if (slot < 0)
             return;
         var (left, right) = (inner.Children[slot], inner.Children[slot + 1]);
-        if (left.Count + right.Count > Merged || left.Bytes + right.Bytes > IndexNode.BytesMax)
-            return;
-        left = left.Editable(epoch);
-        // The separator of the right node stands for its first child, whose own first separator was never compared.
-        if (right is InnerNode rightInner)
-        {
-            rightInner = (InnerNode)rightInner.Editable(epoch);
-            rightInner.Keys[0] = inner.Keys[slot + 1];
-            right = rightInner;
-        }
-        left.Append(right);
-        inner.Children[slot] = left;
-        inner.RemoveAt(slot + 1);
+        if (left.Count + right.Count <= left.Room * 3 / 4 && left.Bytes + right.Bytes <= IndexNode.BytesMax)
+            inner.Merge(slot);
     }
 }

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Store.State;
 
 /// <summary>
@@ -7,13 +9,17 @@ namespace Store.State;
 /// </summary>
 sealed class MvccStore
 {
+    /// <summary>A list that has held more changes is not kept for the next apply.</summary>
+    const int ChangesKeptMax = 4_096;
+
     readonly ViewSources published;
     readonly AppliedBatch batch;
     readonly long batchBytesMax;
     readonly KeyIndex index = new();
     readonly PendingRows rows;
-    TailChange? firstChange;
-    TailChange? lastChange;
+
+    /// <summary>Of the running apply.</summary>
+    List<TailChange> changes = [];
 
     /// <param name="batchBytesMax">See <see cref="StateOptions.BatchBytesMax"/>.</param>
     public MvccStore(ViewSources published, AppliedBatch batch, long batchBytesMax)
@@ -37,6 +43,9 @@ sealed class MvccStore
 
     /// <summary>Since the start, with those that the start has read.</summary>
     public long RowsIndexed { get; private set; }
+
+    /// <summary>The revision of the saved index that the start has used; zero when it has read all rows.</summary>
+    public long IndexFoundAt { get; private set; }
 
     /// <summary>Keys and values of every put since the start.</summary>
     public long TotalPutBytes { get; private set; }
@@ -71,17 +80,17 @@ sealed class MvccStore
             Value = value,
             Lease = lease,
         };
-        var row = Cache.Reserve(Row.Size(fields));
-        Row.Write(row.Span, fields, tombstone: false, previous?.Id ?? RowId.None, Space.SupersededBytes);
+        var row = Cache.Reserve(id, Row.Size(fields));
+        Row.Write(row.Bytes.Span, fields, tombstone: false, previous?.Id ?? RowId.None, Space.SupersededBytes);
         Space = Space with
         {
             PutBytes = Space.PutBytes + SpaceUsage.CostOf(key.Length, value.Length),
             SupersededBytes = Space.SupersededBytes + (previous?.Cost ?? 0),
         };
         TotalPutBytes += key.Length + value.Length;
-        Record(id, row, previous);
+        Record(id, row.Bytes, previous);
         Succeed(old, key, id, fields, tombstone: false);
-        Cache.Add(id, row);
+        Cache.Add(row);
     }
 
     /// <summary>Deletes a live key.</summary>
@@ -100,15 +109,21 @@ sealed class MvccStore
     /// view.</summary>
     public void End()
     {
-        if (firstChange is null)
+        if (Changes == 0)
             return;
         Revision++;
-        published.Tail.Add(firstChange);
-        (firstChange, lastChange, Changes) = (null, null, 0);
+        Changes = 0;
     }
 
     /// <summary>The batch is in the engine.</summary>
-    public void Written() => rows.Clear();
+    public void Written()
+    {
+        rows.Clear();
+        published.Tail.Add(CollectionsMarshal.AsSpan(changes));
+        if (changes.Count > ChangesKeptMax)
+            changes = [];
+        changes.Clear();
+    }
 
     /// <summary>A root for readers; the writer copies from here on.</summary>
     public IndexNode Freeze() => index.Freeze();
@@ -149,12 +164,14 @@ sealed class MvccStore
 
     /// <summary>Starts from what the engine holds: the saved index if it is of use, and the rows since then in the
     /// order in which they were written.</summary>
-    public void Restore(in StateNumbers state, LeaseTable leases)
+    /// <param name="deletedUpTo">See <see cref="Compactor.Reached"/>.</param>
+    public void Restore(in StateNumbers state, long deletedUpTo, LeaseTable leases)
     {
         (Revision, Compacted, Space) = (state.Revision, state.Compacted, state.Space);
         var from = Array.Empty<byte>();
-        if (SavedIndex.Read(published.Engine.Saved(), state) is { } saved)
+        if (SavedIndex.Read(published.Engine.Saved(), (deletedUpTo, Revision)) is { } saved)
         {
+            IndexFoundAt = saved.Revision;
             index.Load(saved.Leaves);
             from = Row.EngineKey(new(new(saved.Revision + 1), 0));
         }
@@ -226,20 +243,9 @@ sealed class MvccStore
         rows.Add(id, row);
         if (batch.Writes.SizeBytes > batchBytesMax)
             WriteRowsAhead();
+        var superseded = previous is { } entry ? Cache.Supersede(entry.Id) : null;
         // What the same transaction has put is nobody's previous value.
-        var before = previous is { } entry && entry.Main != id.Main.Value ? Cache.Find(entry.Id) : null;
-        Note(new(id, row, before));
-        if (previous is not null)
-            Cache.Supersede(previous.Value.Id);
-    }
-
-    void Note(TailChange change)
-    {
-        if (lastChange is null)
-            firstChange = change;
-        else
-            lastChange.Next = change;
-        lastChange = change;
+        changes.Add(new(id, row, previous?.Main == id.Main.Value ? default : superseded.GetValueOrDefault()));
         Changes++;
     }
 

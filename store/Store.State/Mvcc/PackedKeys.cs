@@ -1,12 +1,12 @@
 using System.Buffers.Binary;
-using Store.Raft;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace Store.State;
 
 /// <summary>
-/// Up to <see cref="IndexNode.Capacity"/> keys in order, each with its newest change, in one array that never changes.
-/// To the garbage collector ten million keys are some hundred thousand arrays. What all keys begin with stands there
-/// once.
+/// Up to <see cref="LeafNode.Capacity"/> keys in order, each with its newest change, in bytes that never change. What
+/// all keys begin with stands there once.
 /// </summary>
 /// <remarks>
 /// bytes 0-3   keys                                (numbers of four bytes are little-endian)
@@ -16,7 +16,7 @@ namespace Store.State;
 /// then        the records: varint length and bytes of the key's rest; flags; varints: main revision, main - create
 ///             revision, version, length of the value, and as the flags say sub, lease and number of older rows
 /// </remarks>
-readonly struct PackedKeys(byte[] bytes)
+readonly struct PackedKeys(byte[] memory, int start, int length)
 {
     const int HeaderBytes = 8;
     const int PlaceBytes = 4;
@@ -36,13 +36,22 @@ readonly struct PackedKeys(byte[] bytes)
 
     public static readonly PackedKeys Empty = new(new byte[HeaderBytes]);
 
-    public ReadOnlyMemory<byte> Bytes => bytes;
+    PackedKeys(byte[] bytes)
+        : this(bytes, 0, bytes.Length) { }
 
-    public int Count => BinaryPrimitives.ReadInt32LittleEndian(bytes);
+    public ReadOnlySpan<byte> Bytes => new(memory, start, length);
 
-    int PrefixBytes => BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(4));
+    /// <summary>Where they stand, perhaps with those of other leaves.</summary>
+    public byte[] Memory => memory;
 
-    ReadOnlySpan<byte> Prefix => bytes.AsSpan(HeaderBytes + Count * PlaceBytes, PrefixBytes);
+    public int Count => BinaryPrimitives.ReadInt32LittleEndian(Bytes);
+
+    int PrefixBytes => BinaryPrimitives.ReadInt32LittleEndian(Bytes[4..]);
+
+    /// <summary>Both processors that the store is built for are little-endian.</summary>
+    ReadOnlySpan<int> Places => MemoryMarshal.Cast<byte, int>(Bytes.Slice(HeaderBytes, Count * PlaceBytes));
+
+    public ReadOnlySpan<byte> Prefix => Bytes.Slice(HeaderBytes + Count * PlaceBytes, PrefixBytes);
 
     /// <summary>The slot of the first key that is not below; found when it is that key.</summary>
     public int LowerBound(ReadOnlySpan<byte> key, out bool found)
@@ -78,16 +87,15 @@ readonly struct PackedKeys(byte[] bytes)
     /// <param name="older">The older rows of this key; not looked at here.</param>
     public KeyEntry At(int slot, OlderRow[]? older = null)
     {
-        var rest = RestAt(slot, out var numbers);
-        var has = (Has)bytes[numbers];
-        ReadOnlySpan<byte> from = bytes.AsSpan(numbers + 1);
-        var main = Number(ref from);
-        var create = main - Number(ref from);
-        var version = Number(ref from);
-        var valueBytes = (int)Number(ref from);
-        var sub = has.HasFlag(Has.Sub) ? (int)Number(ref from) : 0;
-        var lease = has.HasFlag(Has.Lease) ? Number(ref from) : 0;
-        var olderCount = has.HasFlag(Has.Older) ? (int)Number(ref from) : 0;
+        var rest = RestAt(slot, out var at);
+        var has = (Has)memory[start + at++];
+        var main = Number(ref at);
+        var create = main - Number(ref at);
+        var version = Number(ref at);
+        var valueBytes = (int)Number(ref at);
+        var sub = has.HasFlag(Has.Sub) ? (int)Number(ref at) : 0;
+        var lease = has.HasFlag(Has.Lease) ? Number(ref at) : 0;
+        var olderCount = has.HasFlag(Has.Older) ? (int)Number(ref at) : 0;
         var tombstone = has.HasFlag(Has.Tombstone);
         return new(this, slot)
         {
@@ -101,10 +109,11 @@ readonly struct PackedKeys(byte[] bytes)
     /// <param name="replaced">0 or 1.</param>
     public PackedKeys With(int slot, int replaced, ReadOnlySpan<byte> key, in KeyChange change, int olderCount)
     {
-        if (Count == 0 && PrefixBytes > 0)
-            return Empty.With(slot, replaced, key, change, olderCount);
         if (!key.StartsWith(Prefix))
-            return WithPrefix(Prefix.CommonPrefixLength(key)).With(slot, replaced, key, change, olderCount);
+        {
+            var common = Prefix[..Prefix.CommonPrefixLength(key)];
+            return Pack([new(this, 0, Count)], common).With(slot, replaced, key, change, olderCount);
+        }
         var rest = key[PrefixBytes..];
         Span<byte> numbers = stackalloc byte[NumbersBytesMax];
         numbers = numbers[..Write(numbers, change, olderCount)];
@@ -119,45 +128,76 @@ readonly struct PackedKeys(byte[] bytes)
     public PackedKeys Without(int slot) => Splice(slot, removed: 1, addedBytes: -1, out _);
 
     /// <summary>The keys of the slots from one up to another, which is not among them.</summary>
-    public PackedKeys Slice(int from, int to)
-    {
-        var common = from == to ? 0 : KeyAt(from).AsSpan().CommonPrefixLength(KeyAt(to - 1));
-        return Pack([(this, from, to)], common);
-    }
+    public PackedKeys Slice(int from, int to) =>
+        from == to ? Empty : Pack([new(this, from, to)], CommonOf(KeyAt(from), KeyAt(to - 1)));
 
     public PackedKeys Followed(PackedKeys by)
     {
         if (Count == 0 || by.Count == 0)
             return Count == 0 ? by : this;
-        var common = KeyAt(0).AsSpan().CommonPrefixLength(by.KeyAt(by.Count - 1));
-        return Pack([(this, 0, Count), (by, 0, by.Count)], common);
+        return Pack([new(this, 0, Count), new(by, 0, by.Count)], CommonOf(KeyAt(0), by.KeyAt(by.Count - 1)));
     }
 
-    PackedKeys WithPrefix(int length) => Pack([(this, 0, Count)], length);
+    public static ReadOnlySpan<byte> CommonOf(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) =>
+        one[..one.CommonPrefixLength(other)];
 
-    /// <param name="prefixBytes">How much of all the keys is the same.</param>
-    static PackedKeys Pack(ReadOnlySpan<(PackedKeys Keys, int From, int To)> parts, int prefixBytes)
+    /// <param name="prefix">What all the keys begin with.</param>
+    /// <param name="slabs">Where the bytes go; null: into an array of their own.</param>
+    public static PackedKeys Pack(ReadOnlySpan<KeyRun> runs, ReadOnlySpan<byte> prefix, KeySlabs? slabs = null)
     {
-        var (count, size) = (0, HeaderBytes + prefixBytes);
-        foreach (var (keys, from, to) in parts)
-            for (var slot = from; slot < to; slot++, count++)
-                size += PlaceBytes + keys.RecordBytes(slot, prefixBytes);
-        var packed = new byte[size];
+        var (count, size) = (0, HeaderBytes + prefix.Length);
+        foreach (var (keys, from, to) in runs)
+        {
+            count += to - from;
+            size += (to - from) * PlaceBytes + keys.RecordsBytes(from, to, prefix.Length);
+        }
+        var target = slabs?.Take(size) ?? new byte[size];
+        var packed = target.AsSpan();
         BinaryPrimitives.WriteInt32LittleEndian(packed, count);
-        BinaryPrimitives.WriteInt32LittleEndian(packed.AsSpan(4), prefixBytes);
+        BinaryPrimitives.WriteInt32LittleEndian(packed[4..], prefix.Length);
+        var places = MemoryMarshal.Cast<byte, int>(packed.Slice(HeaderBytes, count * PlaceBytes));
         var at = HeaderBytes + count * PlaceBytes;
-        if (count > 0)
-            parts[0].Keys.KeyAt(parts[0].From).AsSpan(0, prefixBytes).CopyTo(packed.AsSpan(at));
-        at += prefixBytes;
-        var place = HeaderBytes;
-        foreach (var (keys, from, to) in parts)
-            for (var slot = from; slot < to; slot++, place += PlaceBytes)
-            {
-                BinaryPrimitives.WriteInt32LittleEndian(packed.AsSpan(place), at);
-                keys.CopyRecord(slot, prefixBytes, packed.AsSpan(at));
-                at += keys.RecordBytes(slot, prefixBytes);
-            }
-        return new(packed);
+        prefix.CopyTo(packed[at..]);
+        at += prefix.Length;
+        foreach (var (keys, from, to) in runs)
+        {
+            at = keys.CopyRecords(from, prefix.Length, places[..(to - from)], packed, at);
+            places = places[(to - from)..];
+        }
+        return new(target.Array!, target.Offset, size);
+    }
+
+    /// <summary>Behind a common beginning of this length.</summary>
+    int RecordsBytes(int from, int to, int prefixBytes)
+    {
+        if (prefixBytes == PrefixBytes)
+            return Place(to) - Place(from);
+        var size = 0;
+        for (var slot = from; slot < to; slot++)
+            size += RecordBytes(slot, prefixBytes);
+        return size;
+    }
+
+    /// <param name="places">Of the copies: as many records are copied.</param>
+    /// <returns>Where they end.</returns>
+    int CopyRecords(int from, int prefixBytes, Span<int> places, Span<byte> target, int at)
+    {
+        if (prefixBytes == PrefixBytes)
+        {
+            var (first, end) = (Place(from), Place(from + places.Length));
+            var old = Places[from..];
+            for (var i = 0; i < places.Length; i++)
+                places[i] = old[i] - first + at;
+            Bytes[first..end].CopyTo(target[at..]);
+            return at + end - first;
+        }
+        for (var i = 0; i < places.Length; i++)
+        {
+            places[i] = at;
+            CopyRecord(from + i, prefixBytes, target[at..]);
+            at += RecordBytes(from + i, prefixBytes);
+        }
+        return at;
     }
 
     int RecordBytes(int slot, int prefixBytes)
@@ -178,7 +218,7 @@ readonly struct PackedKeys(byte[] bytes)
         rest = rest[Math.Max(0, prefixBytes - prefix.Length)..];
         given.CopyTo(target);
         rest.CopyTo(target[given.Length..]);
-        bytes.AsSpan(numbers..End(slot)).CopyTo(target[(given.Length + rest.Length)..]);
+        Bytes[numbers..End(slot)].CopyTo(target[(given.Length + rest.Length)..]);
     }
 
     /// <summary>Makes room for one record in place of others; none for -1 bytes.</summary>
@@ -188,48 +228,43 @@ readonly struct PackedKeys(byte[] bytes)
         var (from, to) = (Place(slot), Place(slot + removed));
         var shift = (added - removed) * PlaceBytes;
         var grown = Math.Max(addedBytes, 0) - (to - from);
-        var spliced = new byte[bytes.Length + shift + grown];
+        var spliced = new byte[length + shift + grown];
         BinaryPrimitives.WriteInt32LittleEndian(spliced, count + added - removed);
         BinaryPrimitives.WriteInt32LittleEndian(spliced.AsSpan(4), PrefixBytes);
-        var place = HeaderBytes;
-        for (var old = 0; old < count; old++)
-        {
-            if (old == slot && added == 1)
-                Put(ref place, from + shift);
-            if (old >= slot && old < slot + removed)
-                continue;
-            Put(ref place, Place(old) + shift + (old < slot ? 0 : grown));
-        }
-        if (slot == count)
-            Put(ref place, from + shift);
+        var old = Places;
+        var moved = MemoryMarshal.Cast<byte, int>(spliced.AsSpan(HeaderBytes, (count + added - removed) * PlaceBytes));
+        for (var before = 0; before < slot; before++)
+            moved[before] = old[before] + shift;
+        if (added == 1)
+            moved[slot] = from + shift;
+        for (var behind = slot + removed; behind < count; behind++)
+            moved[behind + added - removed] = old[behind] + shift + grown;
         var places = HeaderBytes + count * PlaceBytes;
-        bytes.AsSpan(places..from).CopyTo(spliced.AsSpan(places + shift));
+        Bytes[places..from].CopyTo(spliced.AsSpan(places + shift));
         record = spliced.AsSpan(from + shift, Math.Max(addedBytes, 0));
-        bytes.AsSpan(to).CopyTo(spliced.AsSpan(to + shift + grown));
+        Bytes[to..].CopyTo(spliced.AsSpan(to + shift + grown));
         return new(spliced);
-
-        void Put(ref int at, int value)
-        {
-            BinaryPrimitives.WriteInt32LittleEndian(spliced.AsSpan(at), value);
-            at += PlaceBytes;
-        }
     }
 
     /// <summary>Where the record of the slot begins; after the last one its end.</summary>
-    int Place(int slot) =>
-        slot == Count
-            ? bytes.Length
-            : BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(HeaderBytes + slot * PlaceBytes));
+    int Place(int slot) => slot == Count ? length : RecordAt(slot);
+
+    int RecordAt(int slot) => BinaryPrimitives.ReadInt32LittleEndian(Bytes[(HeaderBytes + slot * PlaceBytes)..]);
 
     int End(int slot) => Place(slot + 1);
 
     ReadOnlySpan<byte> RestAt(int slot, out int numbers)
     {
-        var start = Place(slot);
-        ReadOnlySpan<byte> from = bytes.AsSpan(start);
-        var length = (int)Number(ref from);
-        numbers = bytes.Length - from.Length + length;
-        return from[..length];
+        var at = RecordAt(slot);
+        var restBytes = (int)Number(ref at);
+        numbers = at + restBytes;
+        return new(memory, start + at, restBytes);
+    }
+
+    public bool IsTombstone(int slot)
+    {
+        RestAt(slot, out var numbers);
+        return ((Has)memory[start + numbers]).HasFlag(Has.Tombstone);
     }
 
     static int Write(Span<byte> buffer, in KeyChange change, int olderCount)
@@ -259,15 +294,20 @@ readonly struct PackedKeys(byte[] bytes)
         return buffer.Length - left.Length;
     }
 
-    static long Number(scoped ref ReadOnlySpan<byte> from)
+    /// <summary>A varint that was written here, so that it needs no checks. Each key of a range has several.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    long Number(ref int at)
     {
-        // Most are this short, and there are some for each key of a range.
-        if (from[0] is < 0x80 and var single)
+        long number = 0;
+        for (var shift = 0; ; shift += 7)
         {
-            from = from[1..];
-            return single;
+            long part = memory[start + at++];
+            number |= (part & 0x7f) << shift;
+            if (part < 0x80)
+                return number;
         }
-        Invariant.Require(Varint.TryRead(ref from, out var number));
-        return (long)number;
     }
 }
+
+/// <summary>The keys of the slots from one up to another, which is not among them.</summary>
+readonly record struct KeyRun(PackedKeys Keys, int From, int To);

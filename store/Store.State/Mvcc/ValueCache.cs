@@ -4,8 +4,9 @@ namespace Store.State;
 
 /// <summary>
 /// Keeps encoded rows, mostly the newest, up to a byte budget. A row never changes, so any reader who has its id may
-/// take it from here. Rows stand one after the other in slabs of a fixed size: there are no holes between them, and
-/// the garbage collector never moves them. The writer alone adds and removes; readers find rows beside it.
+/// take it from here. Rows stand one after the other in slabs of a fixed size. No object stands for a row: the garbage
+/// collector sees the slabs alone, and never moves them. The writer alone adds and removes; readers find rows beside
+/// it.
 /// </summary>
 /// <remarks>
 /// When there are too many slabs, one is emptied and let go. If much of the space is dead (rows that were replaced) it
@@ -29,6 +30,9 @@ sealed class ValueCache
 
     const int SlabsMin = 8;
 
+    /// <summary>A row that takes more than this part of a slab has a slab of its own, and is never moved.</summary>
+    const int LargePart = 4;
+
     /// <summary>So many bytes of budget have a chain of their own: about a small row.</summary>
     const int BytesOfChain = 256;
 
@@ -38,14 +42,22 @@ sealed class ValueCache
     readonly long bytesMax;
     readonly int slabBytes;
     readonly LinkedList<RowSlab> slabs = new();
-    readonly Chain[] chains;
+    readonly RowLink[] chains;
+
+    /// <summary>The slabs by <see cref="RowPlace.Slot"/>. The first slot stays empty.</summary>
+    readonly RowSlab?[] slots;
+    readonly Stack<int> freeSlots;
+    long serial;
     RowSlab? filling;
 
     public ValueCache(long bytesMax)
     {
         this.bytesMax = bytesMax;
-        slabBytes = (int)Math.Min(SlabBytesMax, bytesMax / 8);
-        chains = new Chain[BitOperations.RoundUpToPowerOf2((ulong)Math.Clamp(bytesMax / BytesOfChain, 1, 1 << 24))];
+        slabBytes = (int)Math.Min(SlabBytesMax, bytesMax / SlabsMin);
+        chains = new RowLink[BitOperations.RoundUpToPowerOf2((ulong)Math.Clamp(bytesMax / BytesOfChain, 1, 1 << 24))];
+        // Some more than fit: a slab is made before another is let go.
+        slots = new RowSlab?[(bytesMax / Math.Max(1, slabBytes) + SlabsMin) * LargePart];
+        freeSlots = new(Enumerable.Range(1, slots.Length - 1));
     }
 
     /// <summary>Of all slabs.</summary>
@@ -57,135 +69,145 @@ sealed class ValueCache
     /// <summary>The budget, or less where half of the space would be dead.</summary>
     long Allowed => Math.Min(bytesMax, Math.Max(slabBytes * SlabsMin, 2 * Live));
 
-    /// <summary>Memory for a row that is about to be written; a part of the cache once <see cref="Add"/> was called
-    /// with it.</summary>
-    public Memory<byte> Reserve(int length)
-    {
-        if (IsLarge(length))
-            return GC.AllocateUninitializedArray<byte>(length);
-        if (filling is null || filling.Free < length)
-        {
-            filling = new(slabBytes);
-            slabs.AddLast(filling);
-            Bytes += slabBytes;
-        }
-        return filling.Take(length);
-    }
-
     /// <summary>For readers, and for the writer.</summary>
     public ReadOnlyMemory<byte>? Find(RowId id)
     {
-        if (At(id) is not { } found)
+        if (At(id, out var offset) is not { } slab)
             return null;
-        if (!found.Referenced)
-            found.Referenced = true;
-        return found.Row;
+        ref var header = ref slab.HeaderAt(offset);
+        if (!header.Referenced)
+            header.Referenced = true;
+        return slab.RowAt(offset);
     }
 
-    /// <param name="row">From <see cref="Reserve"/>, the newest there.</param>
-    public void Add(RowId id, Memory<byte> row)
+    /// <summary>Memory for a row that is about to be written. The caller fills it and calls
+    /// <see cref="Add"/>.</summary>
+    public ReservedRow Reserve(RowId id, int length)
     {
-        if (row.Length > bytesMax)
+        var space = RowSlab.SpaceFor(length);
+        if (space > bytesMax)
+            return new(GC.AllocateUninitializedArray<byte>(length), null, 0);
+        if (!IsLarge(space) && (filling is null || filling.Capacity - filling.Used < space))
+            filling = NewSlab(slabBytes);
+        var slab = IsLarge(space) ? NewSlab(space) : filling!;
+        var offset = slab.Take(id, length);
+        return new(slab.RowAt(offset), slab, offset);
+    }
+
+    public void Add(in ReservedRow row)
+    {
+        if (row.Slab is not { } slab)
             return;
-        var slab = filling;
-        if (IsLarge(row.Length))
-        {
-            slab = new(row.Length);
-            slabs.AddLast(slab);
-            Bytes += row.Length;
-        }
-        Enter(new(id, row, slab!));
+        Enter(slab, row.Offset);
         for (var turn = 1; Bytes > Allowed && slabs.Count > 1; turn++)
-            Turn(slab!, mayMove: turn < TurnsMax);
+            Turn(slab, mayMove: turn < TurnsMax);
     }
 
     /// <summary>Takes in a copy of a row that stands elsewhere.</summary>
     public void AddCopy(RowId id, ReadOnlyMemory<byte> row)
     {
-        if (row.Length > bytesMax || At(id) is not null)
-            return;
-        var copy = Reserve(row.Length);
-        row.CopyTo(copy);
-        Add(id, copy);
+        if (RowSlab.SpaceFor(row.Length) <= bytesMax && At(id, out _) is null)
+            Add(Copy(id, row));
     }
 
     /// <summary>A newer change has replaced the row. It can still be read here, but nothing is done to keep
     /// it.</summary>
-    public void Supersede(RowId id)
+    /// <returns>The row if it is here.</returns>
+    public ReadOnlyMemory<byte>? Supersede(RowId id)
     {
-        if (At(id) is not { Superseded: false } row)
-            return;
-        row.Superseded = true;
-        row.Slab.Live -= row.Row.Length;
-        Live -= row.Row.Length;
+        if (At(id, out var offset) is not { } slab)
+            return null;
+        ref var header = ref slab.HeaderAt(offset);
+        if (!header.Superseded)
+            Count(slab, -RowSlab.SpaceFor(header.Length));
+        header.Superseded = true;
+        return slab.RowAt(offset);
     }
 
     /// <summary>Empties a slab, but for the one that was just written to.</summary>
     void Turn(RowSlab spared, bool mayMove)
     {
         var crowded = Live > bytesMax * CrowdedShare;
-        var victim = crowded ? Oldest(spared) : Emptiest(spared);
-        if (victim is null)
-            return;
+        var victim = (crowded ? Oldest(spared) : Emptiest(spared))!;
+        var slab = victim.Value;
         slabs.Remove(victim);
-        Bytes -= victim.Value.Capacity;
-        if (ReferenceEquals(filling, victim.Value))
+        Bytes -= slab.Capacity;
+        Live -= slab.Live;
+        if (ReferenceEquals(filling, slab))
             filling = null;
-        foreach (var row in victim.Value.Rows)
+        for (var offset = 0; offset < slab.Used; )
         {
-            Leave(row);
-            if (row.Superseded)
-                continue;
-            Live -= row.Row.Length;
-            if (mayMove && (!crowded || row.Referenced) && !IsLarge(row.Row.Length))
-                MoveOn(row);
+            var header = slab.HeaderAt(offset);
+            var space = RowSlab.SpaceFor(header.Length);
+            Leave(slab.Start.At(offset), header);
+            if (!header.Superseded && mayMove && (!crowded || header.Referenced) && !IsLarge(space))
+            {
+                var moved = Copy(header.Id, slab.RowAt(offset));
+                Enter(moved.Slab!, moved.Offset);
+            }
+            offset += space;
         }
+        slots[slab.Start.Slot] = null;
+        freeSlots.Push(slab.Start.Slot);
     }
 
-    void MoveOn(CachedRow row)
+    ReservedRow Copy(RowId id, ReadOnlyMemory<byte> row)
     {
-        var copy = Reserve(row.Row.Length);
-        row.Row.CopyTo(copy);
-        Enter(new(row.Id, copy, filling!));
+        var copy = Reserve(id, row.Length);
+        row.CopyTo(copy.Bytes);
+        return copy;
     }
 
-    CachedRow? At(RowId id)
+    RowSlab NewSlab(int capacity)
     {
-        var row = ChainOf(id).First;
-        while (row is not null && row.Id != id)
-            row = row.Next;
-        return row;
+        var slab = new RowSlab(capacity, RowPlace.StartOf(freeSlots.Pop(), ++serial));
+        slots[slab.Start.Slot] = slab;
+        slabs.AddLast(slab);
+        Bytes += capacity;
+        return slab;
     }
 
-    void Enter(CachedRow row)
+    RowSlab? At(RowId id, out int offset)
     {
-        row.Slab.Rows.Add(row);
-        row.Slab.Live += row.Row.Length;
-        Live += row.Row.Length;
-        ref var chain = ref ChainOf(row.Id);
-        row.Next = chain.First;
-        chain.First = row;
-    }
-
-    void Leave(CachedRow row)
-    {
-        ref var chain = ref ChainOf(row.Id);
-        if (ReferenceEquals(chain.First, row))
+        for (var place = ChainOf(id).Place; slots[place.Slot] is { } slab && slab.Start == place.Start; )
         {
-            chain.First = row.Next;
-            return;
+            offset = place.Offset;
+            ref var header = ref slab.HeaderAt(offset);
+            if (header.Id == id)
+                return slab;
+            place = header.Next.Place;
         }
-        var before = chain.First!;
-        while (!ReferenceEquals(before.Next, row))
-            before = before.Next!;
-        before.Next = row.Next;
+        offset = 0;
+        return null;
     }
 
-    ref Chain ChainOf(RowId id) =>
+    void Enter(RowSlab slab, int offset)
+    {
+        ref var header = ref slab.HeaderAt(offset);
+        Count(slab, RowSlab.SpaceFor(header.Length));
+        ref var chain = ref ChainOf(header.Id);
+        header.Next.Place = chain.Place;
+        chain.Place = slab.Start.At(offset);
+    }
+
+    void Leave(RowPlace place, in RowHeader header)
+    {
+        ref var link = ref ChainOf(header.Id);
+        while (link.Place != place)
+            link = ref slots[link.Place.Slot]!.HeaderAt(link.Place.Offset).Next;
+        link.Place = header.Next.Place;
+    }
+
+    void Count(RowSlab slab, int liveBytes)
+    {
+        slab.Live += liveBytes;
+        Live += liveBytes;
+    }
+
+    ref RowLink ChainOf(RowId id) =>
         ref chains[((ulong)id.Main.Value + (ulong)id.Sub * 0x9E3779B97F4A7C15) & (ulong)(chains.Length - 1)];
 
-    /// <summary>Such a row has a slab of its own, and is never moved.</summary>
-    bool IsLarge(int length) => length > slabBytes / 4;
+    bool IsLarge(int space) => space > slabBytes / LargePart;
 
     LinkedListNode<RowSlab>? Oldest(RowSlab spared) =>
         slabs.First is { } first && ReferenceEquals(first.Value, spared) ? first.Next : slabs.First;
@@ -204,64 +226,5 @@ sealed class ValueCache
     }
 }
 
-/// <summary>The rows whose ids fall together.</summary>
-struct Chain
-{
-    volatile CachedRow? first;
-
-    public CachedRow? First
-    {
-        readonly get => first;
-        set => first = value;
-    }
-}
-
-/// <summary>A row and where it stands. Immutable to readers, but for the mark they leave.</summary>
-sealed class CachedRow(RowId id, ReadOnlyMemory<byte> row, RowSlab slab)
-{
-    volatile CachedRow? next;
-
-    public RowId Id => id;
-
-    public ReadOnlyMemory<byte> Row => row;
-
-    public RowSlab Slab => slab;
-
-    public CachedRow? Next
-    {
-        get => next;
-        set => next = value;
-    }
-
-    /// <summary>Read since the cache's hand last passed. Racy on purpose: a lost mark costs one read of the
-    /// engine.</summary>
-    public bool Referenced { get; set; }
-
-    public bool Superseded { get; set; }
-}
-
-/// <summary>A piece of memory full of rows, and which they are.</summary>
-/// <param name="capacity">In bytes. A large row alone brings its own memory.</param>
-sealed class RowSlab(int capacity)
-{
-    byte[]? bytes;
-    int used;
-
-    public int Capacity => capacity;
-
-    public int Free => capacity - used;
-
-    /// <summary>Bytes of the rows that were not superseded.</summary>
-    public long Live { get; set; }
-
-    public double LiveShare => (double)Live / capacity;
-
-    public List<CachedRow> Rows { get; } = [];
-
-    public Memory<byte> Take(int length)
-    {
-        bytes ??= GC.AllocateUninitializedArray<byte>(capacity);
-        used += length;
-        return bytes.AsMemory(used - length, length);
-    }
-}
+/// <param name="Slab">Null for a row that is larger than the whole cache.</param>
+readonly record struct ReservedRow(Memory<byte> Bytes, RowSlab? Slab, int Offset);

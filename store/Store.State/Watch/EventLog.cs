@@ -18,8 +18,9 @@ public sealed record StoredEvent(
     /// <see cref="Superseded"/>.</summary>
     public ReadOnlyMemory<byte>? Previous { get; init; }
 
-    internal static StoredEvent Of(RowId id, ReadOnlyMemory<byte> row, ReadOnlyMemory<byte>? previous)
+    internal static StoredEvent Of(TailChange change)
     {
+        var (id, row, previous) = change;
         var fields = Row.Fields(row.Span);
         row.Span.Overlaps(fields.Key, out var at);
         return new(
@@ -31,7 +32,7 @@ public sealed record StoredEvent(
             Row.Superseded(row.Span)
         )
         {
-            Previous = previous is { } superseded ? Row.KeyValue(superseded) : default(ReadOnlyMemory<byte>?),
+            Previous = previous.IsEmpty ? default(ReadOnlyMemory<byte>?) : Row.KeyValue(previous),
         };
     }
 }
@@ -123,7 +124,7 @@ public sealed partial class EventLog : IEventHistory
                     yield return new(changes[0].Id.Main, changes);
                     changes = [];
                 }
-                changes.Add(StoredEvent.Of(id, Row.Checked(rows.Current.Value), previous: null));
+                changes.Add(StoredEvent.Of(new(id, Row.Checked(rows.Current.Value), Previous: default)));
             } while (rows.MoveNext());
             yield return new(changes[0].Id.Main, changes);
         }

@@ -76,6 +76,52 @@ public sealed class KeyIndexTests
         }
     }
 
+    /// <summary>A start makes the index and little else, so what it allocates is what the index takes.</summary>
+    [Fact]
+    public void A_key_of_fifty_bytes_takes_less_than_fifty_bytes_and_no_object_of_its_own()
+    {
+        const int keys = 100_000;
+        var random = new Random(1);
+        var written = new KeyIndex();
+        for (var n = 2; n < keys + 2; n++)
+        {
+            var key = Bytes($"/registry/pods/namespace-{random.Next(100):D3}/workload-{random.NextInt64() >> 15:x12}");
+            written.Set(key, new(new(new(n), 0), n, 1, 0, 512, Tombstone: false), default);
+        }
+
+        var pieces = SavedIndex.Of(written.Freeze(), keys).Select(piece => piece.ToArray()).ToList();
+        var before = GC.GetAllocatedBytesForCurrentThread() - pieces.Sum(piece => piece.Length);
+        var leaves = SavedIndex.Read(pieces, (0, keys))!.Value.Leaves;
+        var read = new KeyIndex();
+        read.Load(leaves);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 50 * keys);
+        Assert.Equal(keys, read.Root.Live);
+        Assert.InRange(leaves.Count, 1, keys / 32);
+    }
+
+    /// <summary>Arrays of their own that live long, and die one by one, leave holes that the garbage collector closes
+    /// only while everything waits.</summary>
+    [Fact]
+    public void Keys_that_change_at_random_stand_in_few_slabs_with_little_dead_space()
+    {
+        const int keys = 100_000;
+        var random = new Random(1);
+        var index = new KeyIndex();
+        for (var n = 2; n < 5 * keys; n++)
+        {
+            index.Set(Bytes($"/k/{random.Next(keys):D6}"), new(new(new(n), 0), n, 1, 0, 5, Tombstone: false), default);
+            if (n % 50 == 0)
+                index.Freeze();
+        }
+
+        var packed = SavedIndex.Leaves(index.Root).Select(leaf => leaf.Packed).ToList();
+        var arrays = packed.Select(leaf => leaf.Memory).Distinct().ToList();
+        var live = packed.Sum(leaf => leaf.Bytes.Length);
+        Assert.InRange(arrays.Count, 1, packed.Count / 10);
+        Assert.InRange(arrays.Sum(array => array.Length), live, live * 3 / 2);
+    }
+
     static void AssertSame(SortedDictionary<byte[], (KeyChange Change, int Older)> model, KeyIndex index)
     {
         var all = new All([]);

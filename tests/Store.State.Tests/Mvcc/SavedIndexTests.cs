@@ -36,6 +36,24 @@ public sealed class SavedIndexTests
     }
 
     [Fact]
+    public void A_start_reads_only_the_rows_behind_it_also_when_a_compaction_has_not_deleted_them_yet()
+    {
+        var machine = new Machine();
+        for (var n = 0; n < Keys; n++)
+            machine.Put($"k{n}", "1");
+        machine.Engine.Save(machine.State.View.Index());
+        machine.Delete("k0");
+        machine.Put("k1", "2");
+        machine.Reopen();
+        Assert.Equal((2, Keys - 1), (machine.View.RowsIndexed, machine.View.KeyCount));
+
+        machine.Compact(machine.View.Revision.Value);
+        machine.State.CompactSome(Keys / 2);
+        machine.Reopen();
+        Assert.Equal((2, Keys - 1), (machine.View.RowsIndexed, machine.View.KeyCount));
+    }
+
+    [Fact]
     public void One_that_a_compaction_has_passed_is_not_used()
     {
         var machine = new Machine();
@@ -55,7 +73,7 @@ public sealed class SavedIndexTests
         var machine = new Machine();
         for (var n = 0; n < Keys; n++)
             machine.Put($"k{n}", "1");
-        machine.Engine.Save([.. machine.State.View.Index().SkipLast(1)]);
+        machine.Engine.Save(machine.State.View.Index().Take(1));
         machine.Reopen();
         Assert.Equal(Keys, machine.State.View.KeyCount);
     }
