@@ -19,8 +19,9 @@ sealed record Options
           --rounds N            rounds a target, in turn                      (2)
           --warm S              load before a cluster is first timed          (10)
           --load leader|all     which members take the load                   (leader)
-          --scale               instead: one member with a million keys, and with ten million (some 20 minutes, 30 GB)
-          --keys N              the same with so many keys
+          --scale               adds the long ones: all of the following (some 40 minutes, 40 GB of disk)
+          --keys N,M            instead: three members with so many keys; restarts, and an empty follower that joins
+                                under load                                    (1000000,10000000)
           --pauses              instead: how long three members answer no write while they compact a million revisions,
                                 defragment, send snapshots, lose a follower and the leader (about 5 minutes)
           --revisions N         the same with so many                         (1000000)
@@ -42,10 +43,15 @@ sealed record Options
     public int Rounds { get; init; } = 2;
     public bool LoadAll { get; init; }
 
-    /// <summary>Not empty: this is measured instead of the workloads.</summary>
+    /// <summary>The workloads are measured beside the long ones, which else take their place.</summary>
+    public bool Scale { get; init; }
+
+    public bool MeasuresWorkloads => Scale || (Keys.Count == 0 && Revisions == 0 && !Kubernetes);
+
+    /// <summary>The sizes of the large stores that are measured.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
 
-    /// <summary>So many revisions are there when pauses are measured; zero: something else is.</summary>
+    /// <summary>So many revisions are there when pauses are measured; zero: they are not.</summary>
     public int Revisions { get; init; }
     public bool Kubernetes { get; init; }
     public string Folder { get; init; } = Path.Combine(Binaries.RepositoryRoot, "out/bench");
@@ -79,9 +85,9 @@ sealed record Options
                 Warm = TimeSpan.FromSeconds(4),
                 Rounds = 1,
             },
-            "--scale" => this with { Keys = [1_000_000, 10_000_000] },
+            "--scale" => With("--pauses")!.With("--kubernetes")! with { Scale = true, Keys = [1_000_000, 10_000_000] },
             "--pauses" => this with { Revisions = 1_000_000 },
-            "--kubernetes" => this with { Kubernetes = true, Measured = TimeSpan.FromMinutes(1) },
+            "--kubernetes" => this with { Kubernetes = true },
             _ => null,
         };
 

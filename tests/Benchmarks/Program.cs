@@ -29,23 +29,20 @@ Console.CancelKeyPress += (_, press) =>
 var results = new List<Measurement>();
 try
 {
-    if (options.Keys.Count > 0)
+    if (options.MeasuresWorkloads)
     {
-        Console.WriteLine(await new Scale(options).RunAsync(stop.Token));
-        return 0;
+        foreach (var size in options.Members)
+            await new Contest(options, size, results).RunAsync(stop.Token);
+        Console.WriteLine(Tables.Render(results));
+        Console.WriteLine(Goals.Render(results));
+        results.Clear();
     }
     if (options.Revisions > 0)
-    {
         Console.WriteLine(await new PauseContest(options).RunAsync(stop.Token));
-        return 0;
-    }
     if (options.Kubernetes)
-    {
         Console.WriteLine(await new KubernetesContest(options).RunAsync(stop.Token));
-        return 0;
-    }
-    foreach (var size in options.Members)
-        await new Contest(options, size, results).RunAsync(stop.Token);
+    if (options.Keys.Count > 0)
+        Console.WriteLine(await new LargeContest(options).RunAsync(stop.Token));
 }
 catch (Exception e) when (e is IOException or TimeoutException or OperationCanceledException)
 {
@@ -55,6 +52,4 @@ catch (Exception e) when (e is IOException or TimeoutException or OperationCance
     Console.Error.WriteLine(e is MissingProgramException missing ? missing.Reason : e.Message);
     return 1;
 }
-Console.WriteLine(Tables.Render(results));
-Console.WriteLine(Goals.Render(results));
 return 0;

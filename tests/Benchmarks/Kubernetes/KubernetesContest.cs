@@ -18,6 +18,7 @@ sealed class KubernetesContest(Options options)
     const int PodsCreatedASecond = 20;
     static readonly TimeSpan BetweenLists = TimeSpan.FromSeconds(5);
 
+    static readonly TimeSpan Measured = TimeSpan.FromMinutes(1);
     static readonly TimeSpan Goal = TimeSpan.FromSeconds(1);
 
     public async Task<string> RunAsync(CancellationToken cancellationToken)
@@ -55,12 +56,12 @@ sealed class KubernetesContest(Options options)
         await using var watches = await Watches.OpenAsync(cluster, latencies, cancellationToken);
         var apiServers = new ApiServers(cluster, latencies);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        end.CancelAfter(options.Measured);
+        end.CancelAfter(Measured);
         await Task.WhenAll(
             RepeatAsync(LeasesRenewedASecond, apiServers.RenewLeaseAsync, end.Token),
             RepeatAsync(PodsCreatedASecond, n => apiServers.RunPodAsync(n, end.Token), end.Token),
             RepeatAsync(1 / BetweenLists.TotalSeconds, apiServers.ListPodsAsync, end.Token),
-            apiServers.CompactAsync(options.Measured / 2, end.Token)
+            apiServers.CompactAsync(Measured / 2, end.Token)
         );
         cancellationToken.ThrowIfCancellationRequested();
         return latencies;

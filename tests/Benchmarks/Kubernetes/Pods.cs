@@ -6,7 +6,8 @@ namespace Benchmarks;
 /// <summary>Names and sizes of the pods: as many as nodes of ten pods each would have.</summary>
 static class Pods
 {
-    public const int Namespaces = 2_000;
+    /// <summary>Each has a watch.</summary>
+    public const int Namespaces = 10_000;
 
     /// <summary>Those that are there from the start and stay.</summary>
     public const int Standing = 20_000;

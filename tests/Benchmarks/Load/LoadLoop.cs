@@ -5,7 +5,13 @@ namespace Benchmarks;
 
 /// <param name="Answered">Calls that succeeded within the measured time.</param>
 /// <param name="Failed">Calls that ended without an answer or with one that the workload rejects, at any time.</param>
-sealed record LoadResult(long Answered, long Failed, TimeSpan Elapsed, Histogram Latency);
+sealed record LoadResult(long Answered, long Failed, TimeSpan Elapsed, Histogram Latency)
+{
+    /// <summary>The longest time in which no call was answered.</summary>
+    public TimeSpan LongestPause { get; init; }
+
+    public double PerSecond => Answered / Elapsed.TotalSeconds;
+}
 
 /// <summary>
 /// A closed loop: every slot sends its next request as soon as its last was answered. One thread drives all
@@ -24,6 +30,8 @@ sealed class LoadLoop : IStreamHandler, IDisposable
     readonly byte[] request = new byte[64 * 1024];
     Histogram latency = new();
     long failed;
+    long lastAnswer;
+    long longestPause;
     bool measuring;
     bool issuing;
     int outstanding;
@@ -54,22 +62,30 @@ sealed class LoadLoop : IStreamHandler, IDisposable
 
     /// <param name="onMeasureStart">Called when the ramp is over; onMeasureEnd when the time is up. For CPU
     /// samples.</param>
-    public LoadResult Run(TimeSpan ramp, TimeSpan measured, Action onMeasureStart, Action onMeasureEnd)
+    public LoadResult Run(TimeSpan ramp, TimeSpan measured, Action onMeasureStart, Action onMeasureEnd) =>
+        RunWhile(ramp, elapsed => elapsed < measured, onMeasureStart, onMeasureEnd);
+
+    /// <param name="goesOn">Is told for how long the load has been measured.</param>
+    public LoadResult RunWhile(TimeSpan ramp, Func<TimeSpan, bool> goesOn, Action onMeasureStart, Action onMeasureEnd)
     {
         (latency, failed, measuring, issuing) = (new Histogram(), 0, false, true);
         for (var slot = 0; slot < slots.Length; slot++)
             Issue(slot);
         FlushAll();
-        RunFor(ramp);
+        TurnWhile(elapsed => elapsed < ramp);
         onMeasureStart();
         measuring = true;
         var started = Stopwatch.GetTimestamp();
-        RunFor(measured);
+        (lastAnswer, longestPause) = (started, 0);
+        TurnWhile(goesOn);
         var elapsed = Stopwatch.GetElapsedTime(started);
         onMeasureEnd();
         measuring = false;
         Drain();
-        return new LoadResult(latency.Count, failed, elapsed, latency);
+        return new(latency.Count, failed, elapsed, latency)
+        {
+            LongestPause = Stopwatch.GetElapsedTime(0, longestPause),
+        };
     }
 
     /// <summary>Sends that many requests and waits for their answers.</summary>
@@ -116,7 +132,7 @@ sealed class LoadLoop : IStreamHandler, IDisposable
         )
         {
             if (measuring)
-                latency.Record(Histogram.NanosecondsSince(slot.StartedAt));
+                Record(slot.StartedAt);
         }
         else
         {
@@ -132,10 +148,17 @@ sealed class LoadLoop : IStreamHandler, IDisposable
             connection.Dispose();
     }
 
-    void RunFor(TimeSpan duration)
+    void Record(long started)
     {
-        var end = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);
-        while (Stopwatch.GetTimestamp() < end)
+        latency.Record(Histogram.NanosecondsSince(started));
+        var now = Stopwatch.GetTimestamp();
+        (lastAnswer, longestPause) = (now, Math.Max(longestPause, now - lastAnswer));
+    }
+
+    void TurnWhile(Func<TimeSpan, bool> goesOn)
+    {
+        var started = Stopwatch.GetTimestamp();
+        while (goesOn(Stopwatch.GetElapsedTime(started)))
             Turn();
     }
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Grpc.Core;
 using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 
@@ -21,6 +20,9 @@ sealed class PauseContest(Options options)
     /// <summary>Entries of the log that etcd keeps in memory, and from which a new member gets a snapshot.</summary>
     const string LogEntries = "10000";
 
+    /// <summary>Stands for the disk of another machine.</summary>
+    const string InMemory = "/dev/shm";
+
     const string LeaderKilled = "the leader is killed";
 
     static readonly TimeSpan Goal = TimeSpan.FromMilliseconds(50);
@@ -29,8 +31,6 @@ sealed class PauseContest(Options options)
 
     /// <summary>What an act leads to, such as an election, shows within this time.</summary>
     static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(3);
-
-    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     public async Task<string> RunAsync(CancellationToken cancellationToken)
     {
@@ -67,7 +67,8 @@ sealed class PauseContest(Options options)
             CompactAsync(leader, cancellationToken)
         );
         await DuringAsync("all members are defragmented, one by one", _ => DefragmentAsync(cluster, cancellationToken));
-        await DuringAsync("the leader's snapshot is saved", SaveAsync);
+        await DuringAsync("the leader's snapshot is saved elsewhere", leader => SaveAsync(leader, InMemory));
+        await DuringAsync("it is saved to the members' disk", leader => SaveAsync(leader, leader.Folder));
         var lost = cluster[0];
         await DuringAsync("a follower is killed", leader =>
         {
@@ -78,7 +79,7 @@ sealed class PauseContest(Options options)
         await DuringAsync("it comes back", leader =>
         {
             lost.Start();
-            return CatchUpAsync(lost, leader, cancellationToken);
+            return Membership.CatchUpAsync(lost, leader, cancellationToken);
         });
         await DuringAsync("an empty follower installs a snapshot", leader =>
             JoinAsync(cluster, leader, cancellationToken)
@@ -133,63 +134,25 @@ sealed class PauseContest(Options options)
 
     /// <summary>By another process, as people do it: the garbage of so many bytes would hold up the writers in
     /// here.</summary>
-    static async Task SaveAsync(MemberProcess leader)
+    static async Task SaveAsync(MemberProcess leader, string folder)
     {
+        var file = Path.Combine(folder, $"snapshot-{Environment.ProcessId}.db");
         var saved = await Shell.RunAsync(
             Binaries.Etcdctl,
-            ["--endpoints", leader.ClientUrl, "snapshot", "save", Path.Combine(leader.Folder, "snapshot.db")],
+            ["--endpoints", leader.ClientUrl, "snapshot", "save", file],
             null,
             TimeSpan.FromMinutes(5)
         );
+        if (folder == InMemory)
+            File.Delete(file);
         saved.Succeeded();
     }
 
     /// <summary>As a learner, so that the votes stay as they are. It ends when it has all the leader had.</summary>
     static async Task JoinAsync(LoopbackCluster cluster, MemberProcess leader, CancellationToken cancellationToken)
     {
-        var (clientPort, peerPort) = (Ports.Take(), Ports.Take());
-        while (!await TryAddAsync())
-            await Task.Delay(Interval, cancellationToken);
-        var joined = cluster.Join("empty", clientPort, peerPort);
-        joined.Start();
-        await CatchUpAsync(joined, leader, cancellationToken);
+        var joined = await Membership.AddLearnerAsync(cluster, leader, cancellationToken);
+        await Membership.CatchUpAsync(joined, leader, cancellationToken);
         joined.Kill();
-
-        async Task<bool> TryAddAsync()
-        {
-            try
-            {
-                await new Cluster.ClusterClient(leader.Channel).MemberAddAsync(
-                    new() { IsLearner = true, PeerURLs = { $"http://127.0.0.1:{peerPort}" } },
-                    cancellationToken: cancellationToken
-                );
-                return true;
-            }
-            catch (RpcException e) when (e.Status.Detail.Contains("unhealthy cluster", StringComparison.Ordinal))
-            {
-                // A member has come back a moment ago.
-                return false;
-            }
-        }
-    }
-
-    /// <summary>Waits until the member has applied all that the leader has now.</summary>
-    static async Task CatchUpAsync(MemberProcess member, MemberProcess leader, CancellationToken cancellationToken)
-    {
-        var wanted = (await leader.StatusAsync(cancellationToken)).RaftAppliedIndex;
-        while (!await HasAppliedAsync())
-            await Task.Delay(Interval, cancellationToken);
-
-        async Task<bool> HasAppliedAsync()
-        {
-            try
-            {
-                return (await member.StatusAsync(cancellationToken)).RaftAppliedIndex >= wanted;
-            }
-            catch (RpcException) when (member.IsRunning && !cancellationToken.IsCancellationRequested)
-            {
-                return false;
-            }
-        }
     }
 }
