@@ -151,8 +151,9 @@ public sealed partial class RaftNode
     public void ReportUnreachable(NodeId id) => role.ReportUnreachable(id);
 
     /// <summary>
-    /// The snapshot that is on its way to the member, or about to be, stands for the index: from there the log stays.
-    /// The shell says so when it has made one, and again when it is asked for another meanwhile and sends none.
+    /// The snapshot that is on its way to the member, or about to be, stands for the index at least: from there the
+    /// log stays. The shell says so when it has made one, when it knows that a later one will take its place, and when
+    /// it is asked for another meanwhile and sends none.
     /// </summary>
     public void ReportSnapshotMade(NodeId id, LogIndex index) => role.ReportSnapshotMade(id, index);
 

@@ -18,7 +18,7 @@ sealed class PeerInbox(
 {
     readonly FrameBuffer outgoing = new();
     readonly Lock gate = new();
-    readonly KeyValuePair<string, object?> tag = new("From", hello.From.ToString());
+    readonly Tally bytesReceived = PeerNetwork.BytesReceivedFrom(hello.From);
     List<Message> batch = [];
     Task sending = Task.CompletedTask;
     bool ended;
@@ -79,7 +79,7 @@ sealed class PeerInbox(
         }
         lock (gate)
             Send();
-        StoreMetrics.PeerReceivedBytes.Add(bytes, tag);
+        bytesReceived.Add(bytes);
         bytes = 0;
     }
 

@@ -58,6 +58,8 @@ sealed class PeerLink : IAsyncDisposable
     /// <summary>The one of its URLs that works; null without a connection.</summary>
     public string? ConnectedUrl => Volatile.Read(ref connectedUrl);
 
+    Tally BytesSent => field ??= PeerNetwork.BytesSentTo(Id);
+
     /// <summary>The member has been heard from: it is dialled now if it was given up for a while.</summary>
     public void Wake() => Volatile.Read(ref woken).TrySetResult();
 
@@ -89,7 +91,7 @@ sealed class PeerLink : IAsyncDisposable
                 var sent = socket.Send(outbox.Written, SocketFlags.None, out var error);
                 if (error == SocketError.Success)
                 {
-                    PeerNetwork.CountSent(Id, sent);
+                    BytesSent.Add(sent);
                     outbox.Consume(sent);
                     if (outbox.Count == 0)
                         return;
@@ -202,7 +204,7 @@ sealed class PeerLink : IAsyncDisposable
             while (TakeOutbox() is { } full)
             {
                 await connected.WriteAsync(full.WrittenMemory, cancellationToken);
-                PeerNetwork.CountSent(Id, full.Count);
+                BytesSent.Add(full.Count);
                 full.Clear();
             }
         }

@@ -286,11 +286,12 @@ sealed class PeerNetwork : IAsyncDisposable
         "has the data of the cluster from before the restore; stop it, empty its data directory, and restore"
         + " it like the others";
 
-    internal static void CountSent(NodeId to, int bytes) =>
-        StoreMetrics.PeerSentBytes.Add(bytes, new KeyValuePair<string, object?>("To", to.ToString()));
+    /// <summary>Kept by whoever has a connection: to find it takes longer than to send a message.</summary>
+    internal static Tally BytesSentTo(NodeId to) => StoreMetrics.PeerSentBytes.Of(("To", to.ToString()));
 
-    internal static void CountReceived(NodeId from, int bytes) =>
-        StoreMetrics.PeerReceivedBytes.Add(bytes, new KeyValuePair<string, object?>("From", from.ToString()));
+    /// <inheritdoc cref="BytesSentTo"/>
+    internal static Tally BytesReceivedFrom(NodeId from) =>
+        StoreMetrics.PeerReceivedBytes.Of(("From", from.ToString()));
 
     internal static void CountRoundTrip(NodeId to, TimeSpan duration) =>
         StoreMetrics.PeerRoundTripSeconds.Record(

@@ -118,11 +118,12 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
+        var bytesReceived = PeerNetwork.BytesReceivedFrom(from);
         using var silence = new CancellationTokenSource(SilenceMax, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, silence.Token);
         await foreach (var (type, payload) in PeerFrames.EnumerateAsync(input, either.Token))
         {
-            PeerNetwork.CountReceived(from, payload.Length + FrameBuffer.HeaderBytes + 1);
+            bytesReceived.Add(payload.Length + FrameBuffer.HeaderBytes + 1);
             switch (type)
             {
                 case FrameType.SnapshotBegin:

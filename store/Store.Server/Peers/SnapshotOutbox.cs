@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net.Sockets;
@@ -9,25 +10,28 @@ using Store.Storage;
 namespace Store.Server;
 
 /// <summary>Sends the whole state to members that the log no longer reaches back to: one at a time for each, on a
-/// connection of its own.</summary>
+/// connection of its own. A large state goes in rounds (<see cref="SnapshotSender"/>).</summary>
+/// <param name="lastRoundBytes">So much may be on its way while the log waits for the member.</param>
 sealed class SnapshotOutbox(
     PeerNetwork network,
+    ReplicaLoop loop,
     Func<OutgoingSnapshot> create,
-    Func<Term> term,
-    Action<NodeId, LogIndex> made,
-    Action<NodeId, LogIndex, bool> report,
+    long lastRoundBytes,
     ILogger logger
 )
 {
     /// <summary>A member that takes nothing for so long will not take the rest.</summary>
     static readonly TimeSpan StallMax = TimeSpan.FromSeconds(60);
 
+    /// <summary>After so many bytes the sender keeps its pace, and lets go of log that is not needed any more.</summary>
+    const int StepBytes = 1 << 20;
+
     readonly Lock gate = new();
 
-    /// <summary>What the snapshots stand for; null while one is being made.</summary>
+    /// <summary>What the snapshots stand for at least; null until that is known.</summary>
     readonly Dictionary<NodeId, LogIndex?> underWay = [];
 
-    /// <summary>Returns at once; what came of it goes to <c>report</c>.</summary>
+    /// <summary>Returns at once; the replica is told what came of it.</summary>
     public void Send(NodeId to, CancellationToken cancellationToken)
     {
         lock (gate)
@@ -36,7 +40,7 @@ sealed class SnapshotOutbox(
             {
                 // Whoever asks may not know of it: it was begun for another reason, or in an earlier term.
                 if (underWay[to] is { } index)
-                    made(to, index);
+                    KeepLog(to, index);
                 return;
             }
         }
@@ -45,21 +49,12 @@ sealed class SnapshotOutbox(
 
     async Task RunAsync(NodeId to, CancellationToken cancellationToken)
     {
-        var index = LogIndex.Zero;
         var delivered = false;
         try
         {
             if (!network.IsConnected(to))
                 throw new IOException("the member is away");
-            using var snapshot = create();
-            index = snapshot.Metadata.Index;
-            lock (gate)
-            {
-                underWay[to] = index;
-                made(to, index);
-            }
-            Log.SnapshotSending(logger, to.ToString(), index.Value);
-            await SendAsync(to, snapshot, cancellationToken);
+            await SendAsync(to, cancellationToken);
             delivered = true;
         }
         catch (Exception e)
@@ -72,7 +67,7 @@ sealed class SnapshotOutbox(
                         or ObjectDisposedException
             )
         {
-            Log.SnapshotNotSent(logger, to.ToString(), index.Value, e.Message);
+            Log.SnapshotNotSent(logger, to.ToString(), IndexFor(to).Value, e.Message);
         }
         finally
         {
@@ -83,44 +78,72 @@ sealed class SnapshotOutbox(
             // Within the lock: else the next one could be made before the end of this one is told.
             lock (gate)
             {
+                var index = IndexFor(to);
                 underWay.Remove(to);
-                report(to, index, delivered);
+                loop.Post(replica => replica.ReportSnapshot(to, index, delivered));
             }
         }
     }
 
-    async Task SendAsync(NodeId to, OutgoingSnapshot snapshot, CancellationToken cancellationToken)
+    LogIndex IndexFor(NodeId to)
     {
-        var started = Stopwatch.GetTimestamp();
-        await using var connection = await network.DialAsync(to, PeerChannel.Snapshot, cancellationToken);
-        using var stalled = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        stalled.CancelAfter(StallMax);
-        var frame = new FrameBuffer();
-        frame.BeginFrame(FrameType.SnapshotBegin);
-        frame.WriteLong(term().Value);
-        frame.EndFrame();
-        await foreach (var piece in snapshot.ReadPiecesAsync(stalled.Token))
-        {
-            frame.BeginFrame(FrameType.SnapshotPiece);
-            frame.Write(piece.Span);
-            frame.EndFrame();
-            await connection.WriteAsync(frame.WrittenMemory, stalled.Token);
-            PeerNetwork.CountSent(to, frame.Count);
-            frame.Clear();
-            stalled.CancelAfter(StallMax);
-        }
-        frame.BeginFrame(FrameType.SnapshotEnd);
-        frame.EndFrame();
-        await connection.WriteAsync(frame.WrittenMemory, stalled.Token);
-        await AwaitTakenAsync(connection, stalled.Token);
-        Log.SnapshotSent(
-            logger,
-            to.ToString(),
-            snapshot.Metadata.Index.Value,
-            snapshot.SizeBytes,
-            (long)Stopwatch.GetElapsedTime(started).TotalMilliseconds
-        );
+        lock (gate)
+            return underWay[to] ?? LogIndex.Zero;
     }
+
+    /// <summary>The member will need the log behind the index, and nothing before.</summary>
+    void KeepLog(NodeId to, LogIndex behind)
+    {
+        lock (gate)
+        {
+            underWay[to] = behind;
+            loop.Post(replica => replica.ReportSnapshotMade(to, behind));
+        }
+    }
+
+    async Task SendAsync(NodeId to, CancellationToken cancellationToken)
+    {
+        var (started, term) = (Stopwatch.GetTimestamp(), loop.Status.Term);
+        Log.SnapshotSending(logger, to.ToString(), loop.View.Applied.Value);
+        await using var connection = await network.DialAsync(to, PeerChannel.Snapshot, cancellationToken);
+        using var frames = new Frames(connection, PeerNetwork.BytesSentTo(to), cancellationToken);
+        var sender = new SnapshotSender(lastRoundBytes);
+        var rounds = 1;
+        await frames.BeginAsync(term);
+        while (!await SendRoundAsync(to, term, sender, frames))
+            rounds++;
+        await frames.SendAsync(FrameType.SnapshotPiece, sender.End());
+        await frames.SendAsync(FrameType.SnapshotEnd, default);
+        await AwaitTakenAsync(connection, frames.Stalled);
+        var took = (long)Stopwatch.GetElapsedTime(started).TotalMilliseconds;
+        Log.SnapshotSent(logger, to.ToString(), IndexFor(to).Value, sender.SentBytes, rounds, took);
+    }
+
+    /// <returns>True: it was the last one.</returns>
+    async Task<bool> SendRoundAsync(NodeId to, Term term, SnapshotSender sender, Frames frames)
+    {
+        using var snapshot = create();
+        var isLast = sender.IsLastRound(snapshot);
+        KeepLog(to, snapshot.Metadata.Index);
+        var pace = new SnapshotPace(Written, Environment.ProcessorCount, TimeProvider.System);
+        var stepped = sender.SentBytes;
+        foreach (var piece in sender.Round(snapshot))
+        {
+            await frames.SendAsync(FrameType.SnapshotPiece, piece);
+            if (sender.SentBytes - stepped < StepBytes)
+                continue;
+            await Task.Delay(pace.WaitAfter(sender.SentBytes - stepped), frames.Stalled);
+            stepped = sender.SentBytes;
+            if (!isLast)
+                KeepLog(to, loop.View.Applied);
+        }
+        if (!isLast && await loop.AskAsync(now => now.IsLeader && now.Status.Term == term && !now.IsStateInDoubt))
+            return false;
+        KeepLog(to, snapshot.Metadata.Index);
+        return true;
+    }
+
+    (ulong Entries, long Bytes) Written() => (loop.View.Applied.Value, loop.View.TotalPutBytes);
 
     static async Task AwaitTakenAsync(Stream connection, CancellationToken cancellationToken)
     {
@@ -135,5 +158,37 @@ sealed class SnapshotOutbox(
                 return;
         }
         throw new IOException("the member closed the connection before it had taken the snapshot");
+    }
+
+    /// <summary>One frame at a time into the connection.</summary>
+    sealed class Frames(Stream connection, Tally bytesSent, CancellationToken stopping) : IDisposable
+    {
+        readonly CancellationTokenSource stalled = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        readonly FrameBuffer frame = new();
+
+        /// <summary>Ends when the last frame was sent too long ago.</summary>
+        public CancellationToken Stalled => stalled.Token;
+
+        public Task BeginAsync(Term term)
+        {
+            var payload = new byte[sizeof(ulong)];
+            BinaryPrimitives.WriteUInt64LittleEndian(payload, term.Value);
+            return SendAsync(FrameType.SnapshotBegin, payload);
+        }
+
+        public async Task SendAsync(FrameType type, ReadOnlyMemory<byte> payload)
+        {
+            frame.Clear();
+            frame.BeginFrame(type);
+            frame.Write(payload.Span);
+            frame.EndFrame();
+            stalled.CancelAfter(StallMax);
+            await connection.WriteAsync(frame.WrittenMemory, Stalled);
+            bytesSent.Add(frame.Count);
+            // A fast receiver never makes the sender wait. Requests that have come meanwhile get the thread first.
+            await Task.Yield();
+        }
+
+        public void Dispose() => stalled.Dispose();
     }
 }

@@ -8,18 +8,13 @@ namespace Store.Server;
 /// Makes the engine durable from time to time, on a thread of its own: what is not flushed must be replayed from the
 /// log after a crash, so entries, bytes and time without a flush are bounded (20,000 entries replay in well under a
 /// second), and only what is flushed may be cut from the log. Then it saves the index of keys if a start without it
-/// would take much longer.
+/// would take much longer (<see cref="IndexAge"/>).
 /// </summary>
 sealed class EngineFlusher : IDisposable
 {
     const ulong EntriesMax = 20_000;
     const long BytesMax = 64 << 20;
     static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(30);
-
-    /// <summary>A start may read so many rows, and one for so many keys: the index of a large store is large, too, and
-    /// not saved for each.</summary>
-    const long RowsToReadMax = 50_000;
-    const long KeysForOneRow = 8;
 
     readonly TimeProvider time;
     readonly Action<LogIndex> flushed;
@@ -29,26 +24,25 @@ sealed class EngineFlusher : IDisposable
     readonly Thread thread;
     RocksEngine engine;
     LogIndex durable;
-    LogIndex wanted;
-    LogIndex applied;
     long durableBytes;
-    long appliedBytes;
     long sinceTimestamp;
+
+    /// <summary>Null while the state of a new engine is being opened.</summary>
     StateView? newest;
-    Revision saved;
-    long savedRows;
+    IndexAge index;
+    bool isWanted;
     bool stopping;
 
     public EngineFlusher(
         RocksEngine engine,
-        LogIndex durable,
+        StateView durable,
         TimeProvider time,
         Action<LogIndex> flushed,
         Action<StorageException> unsaved,
         Action<Exception> failed
     )
     {
-        (this.engine, this.durable, this.time) = (engine, durable, time);
+        (this.engine, newest, this.durable, this.time) = (engine, durable, durable.Applied, time);
         (this.flushed, this.unsaved, this.failed) = (flushed, unsaved, failed);
         sinceTimestamp = time.GetTimestamp();
         thread = new(Run) { Name = "engine flusher", IsBackground = true };
@@ -62,38 +56,59 @@ sealed class EngineFlusher : IDisposable
         lock (gate)
         {
             newest = view;
-            applied = view.Applied;
-            appliedBytes = view.LiveBytes;
-            if (applied == durable || wanted > durable)
+            if (view.Applied == durable || isWanted)
                 return;
-            var due =
-                applied > durable + EntriesMax
-                || Math.Abs(appliedBytes - durableBytes) > BytesMax
-                || time.GetElapsedTime(sinceTimestamp) > TimeMax;
-            if (!due)
-                return;
-            wanted = applied;
-            Monitor.Pulse(gate);
+            if (
+                view.Applied > durable + EntriesMax
+                || Math.Abs(view.LiveBytes - durableBytes) > BytesMax
+                || time.GetElapsedTime(sinceTimestamp) > TimeMax
+            )
+                Want();
+        }
+    }
+
+    /// <summary>
+    /// False while the rows that compaction has given up are needed by the saved index. A newer one is saved then: ask
+    /// again later. So a large store has a usable index at every moment, for a crash and for a snapshot.
+    /// </summary>
+    public bool AllowsDeleting()
+    {
+        lock (gate)
+        {
+            if (newest is null || !index.IsOvertaken(newest))
+                return true;
+            Want();
+            return false;
         }
     }
 
     /// <summary>Another engine took the place, durable up to the index.</summary>
-    public void Replace(RocksEngine replacement, LogIndex index)
+    public void Replace(RocksEngine replacement, LogIndex durableUpTo)
     {
         lock (gate)
-        {
-            engine = replacement;
-            durable = wanted = applied = index;
-            (newest, saved, savedRows) = (null, default, 0);
-        }
+            (engine, durable, newest, index, isWanted) = (replacement, durableUpTo, null, default, false);
+    }
+
+    /// <summary>For a member that stops in order, after <see cref="Dispose"/>: its next start reads few rows.</summary>
+    public void SaveForNextStart()
+    {
+        if (newest is not { } view || !index.IsWorthSavingAtEnd(view))
+            return;
+        Save(engine, view, flush: true);
+    }
+
+    void Want()
+    {
+        isWanted = true;
+        Monitor.Pulse(gate);
     }
 
     void Run()
     {
         try
         {
-            while (WaitForWork() is var (target, index) && target is not null)
-                Flush(target, index);
+            while (WaitForWork() is var (target, view))
+                Flush(target, view);
         }
         catch (Exception e)
         {
@@ -101,24 +116,20 @@ sealed class EngineFlusher : IDisposable
         }
     }
 
-    (RocksEngine? Engine, LogIndex Index) WaitForWork()
+    (RocksEngine Engine, StateView View)? WaitForWork()
     {
         lock (gate)
         {
-            while (wanted <= durable && !stopping)
+            while (!isWanted && !stopping)
                 Monitor.Wait(gate);
-            return stopping ? (null, default) : (engine, wanted);
+            return stopping ? null : (engine, newest!);
         }
     }
 
-    /// <summary>Everything applied before the call is in the flush; what is applied meanwhile may or may not be, and
-    /// does not count.</summary>
-    void Flush(RocksEngine target, LogIndex index)
+    /// <summary>Everything of the view is in the flush; what is applied meanwhile may or may not be, and does not
+    /// count.</summary>
+    void Flush(RocksEngine target, StateView view)
     {
-        long bytes;
-        StateView? view;
-        lock (gate)
-            (index, bytes, view) = (LogIndex.Max(index, applied), appliedBytes, newest);
         try
         {
             target.Flush();
@@ -128,28 +139,34 @@ sealed class EngineFlusher : IDisposable
             // Replaced by a snapshot in the meantime.
             return;
         }
+        bool isOld;
         lock (gate)
         {
             if (engine != target)
                 return;
-            (durable, durableBytes, sinceTimestamp) = (index, bytes, time.GetTimestamp());
+            (durable, durableBytes, sinceTimestamp) = (view.Applied, view.LiveBytes, time.GetTimestamp());
+            isOld = index.IsWorthSaving(view);
         }
-        flushed(index);
-        if (view is not null && RowsToRead(view) > RowsToReadMax + view.KeyCount / KeysForOneRow)
-            Save(target, view);
+        flushed(view.Applied);
+        if (isOld)
+            Save(target, view, flush: false);
+        lock (gate)
+        {
+            if (engine != target)
+                return;
+            // Also after a failure: whoever has no space does not want the next try at once, and needs compaction.
+            (index, isWanted) = (isOld ? IndexAge.SavedAt(view) : index, false);
+        }
     }
 
-    /// <summary>By a start: those after the saved index, or one for each key when compaction has passed it.</summary>
-    long RowsToRead(StateView view) =>
-        saved >= view.Compacted ? view.RowsIndexed - savedRows : Math.Max(view.KeyCount, view.RowsIndexed - savedRows);
-
-    /// <summary>Everything of the view is flushed: a start never finds an index that is ahead of its rows.</summary>
-    void Save(RocksEngine target, StateView view)
+    /// <summary>Everything of the view is flushed before: a start never finds an index that is ahead of its
+    /// rows.</summary>
+    void Save(RocksEngine target, StateView view, bool flush)
     {
-        // Also after a failure: whoever has no space does not want the next try at once.
-        (saved, savedRows) = (view.Revision, view.RowsIndexed);
         try
         {
+            if (flush)
+                target.Flush();
             target.Save(view.Index());
         }
         catch (StorageException e)

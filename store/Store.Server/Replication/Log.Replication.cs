@@ -83,7 +83,14 @@ static partial class Log
     public static partial void SnapshotSending(ILogger logger, string peer, ulong index);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "sent snapshot")]
-    public static partial void SnapshotSent(ILogger logger, string peer, ulong index, long bytes, long tookMs);
+    public static partial void SnapshotSent(
+        ILogger logger,
+        string peer,
+        ulong index,
+        long bytes,
+        int rounds,
+        long tookMs
+    );
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "failed to send snapshot")]
     public static partial void SnapshotNotSent(ILogger logger, string peer, ulong index, string reason);

@@ -12,10 +12,15 @@ public sealed partial class ReplicaLoop
     /// <summary>What a compaction has given up is deleted. Called on the loop's thread; must return at once.</summary>
     internal Action<Revision, TimeSpan> Compacted { get; set; } = (_, _) => { };
 
+    /// <summary>False: not now. The loop asks again after the next apply or tick.</summary>
+    internal Func<bool> MayDelete { get; set; } = () => true;
+
     bool CompactSome(int rows)
     {
         if (!replica.State.IsCompacting)
             return replica.State.CompactSome(rows);
+        if (!MayDelete())
+            return false;
         var began = time.GetTimestamp();
         compactionSince ??= began;
         var isLeft = replica.State.CompactSome(rows);

@@ -346,6 +346,7 @@ public sealed partial class ReplicaLoop : IDisposable
             replica.Tick();
         if (due == 0)
             return;
+        compactionLeft |= replica.State.IsCompacting;
         StoreMetrics.SlowReadIndexes.Set(replica.ReadIndexRetries);
         lateness.TellReads(replica.ReadIndexRetries, lastReadId);
         StoreMetrics.LeasesExpired.Set(replica.LeasesExpired);

@@ -52,7 +52,7 @@ public sealed class StoreNode : IAsyncDisposable
         writer = new(storage.Log, sequence => Loop!.Persisted(sequence), Fail);
         flusher = new(
             engine,
-            storage.State.Applied,
+            storage.State.View,
             time,
             index => Loop!.Post(replica => replica.EngineFlushed(index)),
             failure => Log.IndexNotSaved(logger, failure.Message),
@@ -63,15 +63,11 @@ public sealed class StoreNode : IAsyncDisposable
             Namespace = options.PeerNamespace,
             Lies = new(time, logger) { TxnOperationsMax = options.TxnOperationsMax },
         };
-        var replica = new Replica(
-            NodeOptions.Replica(options, storage.Self),
-            storage.Start,
-            storage.State,
-            new Random()
-        );
+        var replicaOptions = NodeOptions.Replica(options, storage.Self);
+        var replica = new Replica(replicaOptions, storage.Start, storage.State, new Random());
         Loop = new(replica, writer, network, NodeOptions.Loop(options), time, logger);
         server = new(network, logger) { Questions = new(Loop) };
-        snapshotOutbox = new(network, CreateSnapshot, () => Loop.Status.Term, SnapshotMade, ReportSnapshot, logger);
+        snapshotOutbox = new(network, Loop, CreateSnapshot, replicaOptions.AwaitedLogBytes / 2, logger);
         snapshotInbox = new(storage.Data.Snapshots, Loop, storage.Self, time, logger);
         server.Snapshots = snapshotInbox;
         Wire();
@@ -180,6 +176,7 @@ public sealed class StoreNode : IAsyncDisposable
             Guard();
         network.ToldRemoved = () => End(Removal);
         Loop.Applied = Follow;
+        Loop.MayDelete = flusher.AllowsDeleting;
         // The engine is asked for its size: not on the loop's thread.
         Loop.Compacted = (revision, took) => _ = Task.Run(() => TellCompacted(revision, took), CancellationToken.None);
         Loop.SendSnapshot = id => snapshotOutbox.Send(id, stopping.Token);
@@ -296,11 +293,6 @@ public sealed class StoreNode : IAsyncDisposable
 
     OutgoingSnapshot CreateSnapshot() => storage.Data.Snapshots.Create(Volatile.Read(ref engine), StateMachine.PointOf);
 
-    void SnapshotMade(NodeId to, LogIndex index) => Loop.Post(replica => replica.ReportSnapshotMade(to, index));
-
-    void ReportSnapshot(NodeId to, LogIndex index, bool delivered) =>
-        Loop.Post(replica => replica.ReportSnapshot(to, index, delivered));
-
     /// <summary>The core has restarted its log behind the snapshot: the state follows. Until it has, nothing is
     /// applied.</summary>
     void Install(ReceivedSnapshot received)
@@ -378,6 +370,8 @@ public sealed class StoreNode : IAsyncDisposable
         await network.DisposeAsync();
         writer.Dispose();
         flusher.Dispose();
+        if (!Ended.IsCompleted)
+            flusher.SaveForNextStart();
         snapshotInbox.Dispose();
         storage.Log.Dispose();
         await retired;

@@ -28,6 +28,9 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     readonly ReadOptionsHandle readOptions = new(snapshot: 0);
     readonly BatchHandle native;
 
+    /// <summary>A checkpoint must not get pieces that were saved after it: they would be ahead of its rows.</summary>
+    readonly Lock saving = new();
+
     RocksEngine(string folder, RocksOptions options, DatabaseHandle database)
     {
         this.folder = folder;
@@ -171,7 +174,8 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     public void Save(IEnumerable<ReadOnlyMemory<byte>> pieces)
     {
         using var use = database.Use();
-        SavedPieces.Write(folder, pieces);
+        lock (saving)
+            SavedPieces.Write(folder, pieces);
     }
 
     public IEnumerable<byte[]> Saved() => SavedPieces.Read(folder);
@@ -206,6 +210,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     /// beside writers.</summary>
     public void Checkpoint(string target)
     {
+        using var unchanged = saving.EnterScope();
         Flush();
         using var use = database.Use();
         try

@@ -7,7 +7,8 @@ namespace Store.Storage;
 /// borders; they come in this order.</summary>
 enum SnapshotPieceKind : byte
 {
-    /// <summary>Text: the metadata and the parts with their sizes (see <see cref="SnapshotManifest"/>).</summary>
+    /// <summary>Text: the metadata and the parts with their sizes (see <see cref="SnapshotManifest"/>). After
+    /// all parts another one may come: that round takes the place of this one.</summary>
     Begin = 1,
 
     /// <summary>The next bytes of the part at hand.</summary>
@@ -18,6 +19,9 @@ enum SnapshotPieceKind : byte
 
     /// <summary>Nothing: all parts were sent.</summary>
     End = 4,
+
+    /// <summary>In the place of a part's bytes and end: it is as in the round before, with this CRC-32C, u32.</summary>
+    PartKept = 5,
 }
 
 /// <summary>

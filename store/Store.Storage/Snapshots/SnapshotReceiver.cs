@@ -12,10 +12,13 @@ sealed class SnapshotReceiver(string folder) : IDisposable
 {
     /// <summary>Synced as it comes in, so that the log's syncs do not have to wait for a pile of somebody else's
     /// pages.</summary>
-    const long UnsyncedBytesMax = 8 << 20;
+    const long UnsyncedBytesMax = 4 << 20;
 
     readonly List<SnapshotPart> expected = [];
     readonly List<SnapshotPart> received = [];
+
+    /// <summary>The files of the round before, by their names.</summary>
+    Dictionary<string, SnapshotPart> kept = [];
     SnapshotMetadata? metadata;
     SafeFileHandle? file;
     uint pieces;
@@ -29,12 +32,14 @@ sealed class SnapshotReceiver(string folder) : IDisposable
     /// <summary>The folder has an owner from here on.</summary>
     internal bool IsHandedOver { get; set; }
 
+    bool HasAllParts => received.Count == expected.Count;
+
     internal void Take(ReadOnlySpan<byte> piece)
     {
         var kind = SnapshotPiece.Check(piece, pieces);
         if (kind is null)
             throw Broken("is damaged, missing or out of order");
-        if (Completed is not null || (metadata is null) != (kind == SnapshotPieceKind.Begin))
+        if (Completed is not null || (kind == SnapshotPieceKind.Begin ? !HasAllParts : metadata is null))
             throw Broken("does not belong here");
         var content = piece[SnapshotPiece.HeaderBytes..];
         switch (kind)
@@ -47,6 +52,9 @@ sealed class SnapshotReceiver(string folder) : IDisposable
                 break;
             case SnapshotPieceKind.PartEnd:
                 EndPart(content);
+                break;
+            case SnapshotPieceKind.PartKept:
+                KeepPart(content);
                 break;
             case SnapshotPieceKind.End:
                 Complete();
@@ -62,15 +70,20 @@ sealed class SnapshotReceiver(string folder) : IDisposable
         var lines = CheckedText.Parse("the snapshot's header", Encoding.UTF8.GetString(content));
         lines.RequireFormat(SnapshotManifest.Format);
         metadata = SnapshotManifest.ReadMetadata(lines);
+        kept = received.ToDictionary(part => part.Name, StringComparer.Ordinal);
+        expected.Clear();
+        received.Clear();
+        var names = new HashSet<string>(StringComparer.Ordinal);
         foreach (var line in lines.All("part"))
         {
             var words = line.Split(' ', 3);
-            if (words.Length != 3 || !IsPlainName(words[2]) || expected.Exists(part => part.Name == words[2]))
+            if (words.Length != 3 || !IsPlainName(words[2]) || !names.Add(words[2]))
                 throw Broken($"names the file '{words[^1]}'");
             expected.Add(new(words[2], (long)lines.Parse(words[1]), 0));
         }
         Disk.CreateFolder(folder);
-        OpenPart();
+        foreach (var path in kept.Keys.Where(name => !names.Contains(name)).Select(name => Path.Combine(folder, name)))
+            Disk.Try(path, "cannot be deleted", () => File.Delete(path));
     }
 
     static bool IsPlainName(string name) =>
@@ -79,24 +92,29 @@ sealed class SnapshotReceiver(string folder) : IDisposable
         && name[0] != '.'
         && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 
-    void OpenPart()
+    SafeFileHandle OpenPart()
     {
-        if (received.Count == expected.Count)
-            return;
+        if (file is not null)
+            return file;
+        if (HasAllParts)
+            throw Broken("has more files than were announced");
         var path = PartPath;
-        file = Disk.Try(path, "cannot be created", () => File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write));
         (crc, offset, synced) = (Crc32C.Start, 0, 0);
+        return file = Disk.Try(path, "cannot be created", () =>
+            File.OpenHandle(path, FileMode.Create, FileAccess.Write)
+        );
     }
 
     string PartPath => Path.Combine(folder, expected[received.Count].Name);
 
     void Append(ReadOnlySpan<byte> content)
     {
-        if (file is null || content.Length > expected[received.Count].SizeBytes - offset)
+        var part = OpenPart();
+        if (content.Length > expected[received.Count].SizeBytes - offset)
             throw Broken("has more bytes than were announced");
         try
         {
-            RandomAccess.Write(file, content, offset);
+            RandomAccess.Write(part, content, offset);
         }
         catch (IOException e)
         {
@@ -106,28 +124,43 @@ sealed class SnapshotReceiver(string folder) : IDisposable
         offset += content.Length;
         if (offset - synced < UnsyncedBytesMax)
             return;
-        Disk.DataSync(file, PartPath);
+        Disk.DataSync(part, PartPath);
         synced = offset;
     }
 
     void EndPart(ReadOnlySpan<byte> content)
     {
-        if (file is null || offset != expected[received.Count].SizeBytes)
+        var part = OpenPart();
+        if (offset != expected[received.Count].SizeBytes)
             throw Broken($"ends a file after {offset} bytes");
-        if (content.Length != sizeof(uint) || BinaryPrimitives.ReadUInt32LittleEndian(content) != Crc32C.Finish(crc))
+        if (ChecksumIn(content) != Crc32C.Finish(crc))
             throw Broken("ends a file with another checksum");
-        Disk.DataSync(file, PartPath);
-        file.Dispose();
+        Disk.DataSync(part, PartPath);
+        part.Dispose();
         file = null;
         received.Add(expected[received.Count] with { Crc = Crc32C.Finish(crc) });
-        OpenPart();
     }
+
+    void KeepPart(ReadOnlySpan<byte> content)
+    {
+        if (file is not null || HasAllParts)
+            throw Broken("does not belong here");
+        var part = expected[received.Count] with { Crc = ChecksumIn(content) };
+        if (kept.GetValueOrDefault(part.Name) != part)
+            throw Broken($"keeps the file '{part.Name}', which is not here like that");
+        received.Add(part);
+    }
+
+    uint ChecksumIn(ReadOnlySpan<byte> content) =>
+        content.Length == sizeof(uint)
+            ? BinaryPrimitives.ReadUInt32LittleEndian(content)
+            : throw Broken("is cut short");
 
     /// <summary>The file "snapshot" comes last, durably, behind the names of all parts: a folder that has it is
     /// complete.</summary>
     void Complete()
     {
-        if (received.Count != expected.Count)
+        if (!HasAllParts)
             throw Broken("ends the snapshot before its last file");
         Disk.SyncFolder(folder);
         new SnapshotManifest(metadata!, received).Write(folder);

@@ -30,6 +30,8 @@ public sealed class ReceivedSnapshot : IDisposable
 /// <summary>Snapshots of the whole state between members. Safe for several at a time.</summary>
 public sealed class SnapshotStore
 {
+    static readonly RocksOptions ForALook = new() { MemtableBytes = 1 << 20, BlockCacheBytes = 1 << 20 };
+
     readonly StateFolders folders;
 
     internal SnapshotStore(StateFolders folders) => this.folders = folders;
@@ -46,7 +48,8 @@ public sealed class SnapshotStore
         try
         {
             SnapshotMetadata metadata;
-            using (var copy = RocksEngine.Open(folder, new() { MemtableBytes = 1 << 20, BlockCacheBytes = 1 << 20 }))
+            // Opened for writing it would begin to compact, and replace files that the next checkpoint has, too.
+            using (var copy = RocksEngine.OpenReadOnly(folder, ForALook))
                 metadata = describe(copy);
             return new(folder, metadata);
         }
@@ -58,8 +61,8 @@ public sealed class SnapshotStore
     }
 
     /// <summary>
-    /// Writes the pieces of <see cref="OutgoingSnapshot.ReadPiecesAsync"/> to disk. Throws
-    /// <see cref="StorageException"/> when they are not all there and intact; nothing is left behind then.
+    /// Writes the pieces of a <see cref="SnapshotSender"/> to disk. Throws <see cref="StorageException"/> when they are
+    /// not all there and intact; nothing is left behind then.
     /// </summary>
     public async Task<ReceivedSnapshot> ReceiveAsync(
         IAsyncEnumerable<ReadOnlyMemory<byte>> pieces,
@@ -90,10 +93,7 @@ public sealed class SnapshotStore
         SnapshotMetadata found;
         try
         {
-            using var copy = RocksEngine.OpenReadOnly(
-                received.Folder,
-                new() { MemtableBytes = 1 << 20, BlockCacheBytes = 1 << 20 }
-            );
+            using var copy = RocksEngine.OpenReadOnly(received.Folder, ForALook);
             found = describe(copy);
         }
         // Whatever its reader did not expect.

@@ -268,7 +268,9 @@ public sealed class DataDirectoryTests : IDisposable
             member.Append(1, 20, 1);
             member.Apply(5, 1);
             member.Engine.Flush();
-            var received = await member.Data.Snapshots.ReceiveAsync(outgoing.ReadPiecesAsync(stop), stop);
+            var sender = new SnapshotSender(long.MaxValue);
+            var pieces = sender.Round(outgoing).Concat(Enumerable.Repeat(sender, 1).Select(ended => ended.End()));
+            var received = await member.Data.Snapshots.ReceiveAsync(pieces.ToAsyncEnumerable(), stop);
             Assert.Equal(outgoing.Metadata, received.Metadata);
             AssertBoots(name, applied: 5, end: 20, engines: 1);
 

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Store.Raft;
 using Store.State;
 using Xunit;
@@ -17,19 +18,26 @@ public sealed class SnapshotTests : IDisposable
         senders = StateFolders.Open(folder["sender"]);
         receivers = StateFolders.Open(folder["receiver"]);
         engine = RocksEngine.Open(senders.Current, new());
-        var random = new Random(3);
+        Write(0, 300);
+        outgoing = Checkpoint(7);
+    }
+
+    /// <summary>Rows of a kilobyte each.</summary>
+    void Write(int first, int count)
+    {
+        var random = new Random(first);
         var batch = new EngineBatch();
-        for (var i = 0; i < 300; i++)
+        for (var i = first; i < first + count; i++)
         {
             var value = new byte[1000];
             random.NextBytes(value);
-            batch.Put(Table.Revisions, BitConverter.GetBytes(i), value);
+            batch.Put(Table.Revisions, BitConverter.GetBytes(BinaryPrimitives.ReverseEndianness(i)), value);
         }
         engine.Write(batch);
-        outgoing = new SnapshotStore(senders).Create(engine, _ =>
-            new(new(7), new(2), MembershipConfig.Of(new NodeId(1)))
-        );
     }
+
+    OutgoingSnapshot Checkpoint(ulong index) =>
+        new SnapshotStore(senders).Create(engine, _ => new(new(index), new(2), MembershipConfig.Of(new NodeId(1))));
 
     public void Dispose()
     {
@@ -38,13 +46,14 @@ public sealed class SnapshotTests : IDisposable
         folder.Dispose();
     }
 
-    async Task<List<byte[]>> Pieces()
+    List<byte[]> Pieces()
     {
-        var pieces = new List<byte[]>();
-        await foreach (var piece in outgoing.ReadPiecesAsync(TestContext.Current.CancellationToken))
-            pieces.Add(piece.ToArray());
-        return pieces;
+        var sender = new SnapshotSender(long.MaxValue);
+        return [.. Copies(sender.Round(outgoing)), sender.End().ToArray()];
     }
+
+    static List<byte[]> Copies(IEnumerable<ReadOnlyMemory<byte>> pieces) =>
+        [.. pieces.Select(piece => piece.ToArray())];
 
     Task<ReceivedSnapshot> Receive(IEnumerable<byte[]> pieces) =>
         new SnapshotStore(receivers).ReceiveAsync(
@@ -55,8 +64,64 @@ public sealed class SnapshotTests : IDisposable
     [Fact]
     public async Task A_received_snapshot_holds_the_same_rows()
     {
-        using var received = await Receive(await Pieces());
+        using var received = await Receive(Pieces());
         Assert.Equal(new LogIndex(7), received.Metadata.Index);
+        AssertSameRows(received);
+    }
+
+    [Fact]
+    public async Task A_later_round_brings_only_what_was_written_since_and_is_the_snapshot()
+    {
+        var sender = new SnapshotSender(lastRoundBytes: 150_000);
+        Assert.False(sender.IsLastRound(outgoing));
+        var pieces = Copies(sender.Round(outgoing));
+        Write(300, 100);
+        using var later = Checkpoint(9);
+        Assert.True(sender.IsLastRound(later));
+        var again = Copies(sender.Round(later));
+
+        Assert.InRange(again.Sum(piece => piece.Length), 100_000, 150_000);
+        using var received = await Receive([.. pieces, .. again, sender.End().ToArray()]);
+        Assert.Equal(new LogIndex(9), received.Metadata.Index);
+        AssertSameRows(received);
+    }
+
+    [Fact]
+    public async Task Files_that_a_later_round_does_not_have_are_removed_and_changed_ones_are_replaced()
+    {
+        var sender = new SnapshotSender(lastRoundBytes: 0);
+        engine.Save([new byte[100_000]]);
+        using var first = Checkpoint(8);
+        var pieces = Copies(sender.Round(first));
+        Write(0, 400);
+        engine.Compact();
+        engine.Save([new byte[100_001]]);
+        using var later = Checkpoint(9);
+
+        // Rounds that do not get smaller would never end.
+        Assert.True(sender.IsLastRound(later));
+        using var received = await Receive([.. pieces, .. Copies(sender.Round(later)), sender.End().ToArray()]);
+        Assert.Equal(
+            later.Files.Select(file => (file.Name, file.SizeBytes)),
+            new DirectoryInfo(received.Folder)
+                .GetFiles()
+                .Where(file => file.Name != SnapshotManifest.Name)
+                .OrderBy(file => file.Name, StringComparer.Ordinal)
+                .Select(file => (file.Name, file.Length))
+        );
+        AssertSameRows(received);
+    }
+
+    [Fact]
+    public async Task A_file_that_never_came_cannot_be_kept()
+    {
+        var begin = SnapshotPiece.Make(SnapshotPieceKind.Begin, 0, "format 1\nindex 7\nterm 2\npart 0 0 a.sst\n"u8);
+        var kept = SnapshotPiece.Make(SnapshotPieceKind.PartKept, 1, new byte[4]);
+        await AssertRefused([begin, kept, SnapshotPiece.Make(SnapshotPieceKind.End, 2, [])]);
+    }
+
+    void AssertSameRows(ReceivedSnapshot received)
+    {
         using var copy = RocksEngine.Open(received.Folder, new());
         var sent = engine
             .Scan(Table.Revisions, default, null)
@@ -72,7 +137,7 @@ public sealed class SnapshotTests : IDisposable
     public async Task A_snapshot_that_cannot_be_put_in_use_stays()
     {
         Directory.CreateDirectory(folder["receiver/current.tmp/blocked"]);
-        using (var received = await Receive(await Pieces()))
+        using (var received = await Receive(Pieces()))
             Assert.Throws<StorageException>(() => new SnapshotStore(receivers).Install(received, new()));
         Assert.NotNull(receivers.FindComplete(new(7), new(2)));
     }
@@ -80,7 +145,7 @@ public sealed class SnapshotTests : IDisposable
     [Fact]
     public async Task Pieces_that_are_changed_lost_doubled_or_exchanged_leave_nothing_behind()
     {
-        var pieces = await Pieces();
+        var pieces = Pieces();
         var random = new Random(5);
         for (var i = 0; i < pieces.Count; i++)
         {

@@ -1,0 +1,105 @@
+using System.Buffers.Binary;
+using System.Text;
+using Store.State;
+
+namespace Store.Storage;
+
+/// <summary>
+/// Cuts the state into pieces for one receiver, in rounds. Each round is a whole checkpoint, but has the content only
+/// of files that the round before did not have. RocksDB never changes a table's file, so each round is about what was
+/// written during the one before. The log has to be kept for the last round alone, however large the state is.
+/// </summary>
+/// <remarks>Each piece is to be sent as a message of its own, and given to <see cref="SnapshotStore.ReceiveAsync"/> on
+/// the other side as it is. Its memory is used again for the next one.</remarks>
+/// <param name="lastRoundBytes">A round that is no larger is the last.</param>
+public sealed class SnapshotSender(long lastRoundBytes)
+{
+    const int PieceBytes = 64 << 10;
+
+    /// <summary>A smaller file is sent in each round: RocksDB writes some anew under the same name, and the times of
+    /// files are coarse.</summary>
+    const long KeptBytesMin = 64 << 10;
+
+    readonly byte[] piece = new byte[PieceBytes];
+
+    /// <summary>What the receiver has, with the checksums.</summary>
+    Dictionary<CheckpointFile, uint> sent = [];
+    long roundBytes = long.MaxValue;
+    uint number;
+
+    /// <summary>The bytes of files in all rounds so far.</summary>
+    public long SentBytes { get; private set; }
+
+    /// <summary>True when it is small, or when rounds do not get smaller by a quarter: clients write nearly as fast as
+    /// the receiver takes it.</summary>
+    public bool IsLastRound(OutgoingSnapshot snapshot) =>
+        UnsentBytes(snapshot) is var bytes && (bytes <= lastRoundBytes || bytes > roundBytes / 4 * 3);
+
+    /// <summary>The pieces of one round, in order. Blocks for the disk.</summary>
+    /// <exception cref="StorageException">A file cannot be read.</exception>
+    public IEnumerable<ReadOnlyMemory<byte>> Round(OutgoingSnapshot snapshot)
+    {
+        roundBytes = UnsentBytes(snapshot);
+        var before = sent;
+        sent = [];
+        yield return SnapshotPiece.Make(SnapshotPieceKind.Begin, number++, Begin(snapshot));
+        foreach (var file in snapshot.Files)
+        {
+            if (before.TryGetValue(file, out var crc))
+            {
+                sent[file] = crc;
+                yield return Checksum(SnapshotPieceKind.PartKept, crc);
+                continue;
+            }
+            foreach (var next in PiecesOf(file, Path.Combine(snapshot.Folder, file.Name)))
+                yield return next;
+        }
+    }
+
+    /// <summary>The last piece: the round before it is the snapshot.</summary>
+    public ReadOnlyMemory<byte> End() => SnapshotPiece.Make(SnapshotPieceKind.End, number++, []);
+
+    long UnsentBytes(OutgoingSnapshot snapshot) =>
+        snapshot.Files.Where(file => !sent.ContainsKey(file)).Sum(file => file.SizeBytes);
+
+    IEnumerable<ReadOnlyMemory<byte>> PiecesOf(CheckpointFile file, string path)
+    {
+        using var handle = Disk.Try(path, "cannot be opened", () =>
+            File.OpenHandle(path, options: FileOptions.SequentialScan)
+        );
+        var crc = Crc32C.Start;
+        for (long at = 0; at < file.SizeBytes; )
+        {
+            var length = (int)Math.Min(PieceBytes - SnapshotPiece.HeaderBytes, file.SizeBytes - at);
+            var content = piece.AsSpan(SnapshotPiece.HeaderBytes, length);
+            if (RandomAccess.Read(handle, content, at) != length)
+                throw new StorageException($"{path}: offset {at}: the file became shorter while it was sent");
+            crc = Crc32C.Add(crc, content);
+            at += length;
+            SentBytes += length;
+            var filled = piece.AsMemory(0, SnapshotPiece.HeaderBytes + length);
+            SnapshotPiece.Finish(filled.Span, SnapshotPieceKind.Data, number++);
+            yield return filled;
+        }
+        if (file.SizeBytes >= KeptBytesMin)
+            sent[file] = Crc32C.Finish(crc);
+        yield return Checksum(SnapshotPieceKind.PartEnd, Crc32C.Finish(crc));
+    }
+
+    byte[] Checksum(SnapshotPieceKind kind, uint crc)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes, crc);
+        return SnapshotPiece.Make(kind, number++, bytes);
+    }
+
+    static byte[] Begin(OutgoingSnapshot snapshot)
+    {
+        var text = new StringBuilder();
+        foreach (var (name, value) in SnapshotManifest.MetadataLines(snapshot.Metadata))
+            text.Append(name).Append(' ').Append(value).Append('\n');
+        foreach (var file in snapshot.Files)
+            text.Append($"part 0 {file.SizeBytes} {file.Name}\n");
+        return Encoding.UTF8.GetBytes(text.ToString());
+    }
+}
