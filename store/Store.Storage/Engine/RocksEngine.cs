@@ -25,7 +25,6 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     readonly string folder;
     readonly RocksOptions options;
     readonly DatabaseHandle database;
-    readonly ReadOptionsHandle readOptions = new(snapshot: 0);
     readonly BatchHandle native;
 
     RocksEngine(string folder, RocksOptions options, DatabaseHandle database)
@@ -97,7 +96,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     public byte[]? Get(Table table, ReadOnlySpan<byte> key)
     {
         using var use = database.Use();
-        return Get(readOptions, table, key);
+        return Get(database.ReadOptions, table, key);
     }
 
     byte[]? Get(ReadOptionsHandle how, Table table, ReadOnlySpan<byte> key)
@@ -259,7 +258,6 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     {
         database.Dispose();
         native.Dispose();
-        readOptions.Dispose();
     }
 
     sealed class Frozen : IEngineSnapshot

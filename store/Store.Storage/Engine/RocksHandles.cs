@@ -49,6 +49,10 @@ sealed unsafe class DatabaseHandle : NativeHandle
         SetHandle(database);
     }
 
+    /// <summary>For reads of the newest state. They are freed with the database, which a reader may hold after the
+    /// engine was disposed of.</summary>
+    internal ReadOptionsHandle ReadOptions { get; } = new(snapshot: 0);
+
     /// <summary>Called after the database was closed.</summary>
     internal Action? Closed { get; set; }
 
@@ -153,6 +157,7 @@ sealed unsafe class DatabaseHandle : NativeHandle
         foreach (var family in families)
             rocksdb_column_family_handle_destroy(family);
         rocksdb_close(handle);
+        ReadOptions.Dispose();
         Closed?.Invoke();
         return true;
     }

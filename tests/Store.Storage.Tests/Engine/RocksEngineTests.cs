@@ -136,6 +136,16 @@ public sealed class RocksEngineTests : IDisposable
     }
 
     [Fact]
+    public void A_closed_engine_answers_for_as_long_as_a_snapshot_holds_it()
+    {
+        var engine = Open();
+        engine.Write(Puts(Table.Revisions, ("a", "1")));
+        using var snapshot = engine.Snapshot();
+        engine.Dispose();
+        Assert.Equal("1"u8.ToArray(), engine.Get(Table.Revisions, "a"u8));
+    }
+
+    [Fact]
     public void After_a_kill_exactly_what_was_flushed_is_there_in_all_tables()
     {
         using var engine = Open();
