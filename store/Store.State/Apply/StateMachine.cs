@@ -103,6 +103,9 @@ public sealed partial class StateMachine
     /// <summary>The newest revision of which it is known when it was made.</summary>
     public TimedRevision? Timed => times.Newest;
 
+    /// <inheritdoc cref="LeaseTable.From"/>
+    internal IEnumerable<LeaseInfo> LeasesFrom(LeaseId first) => leases.From(first);
+
     public LeaseInfo? FindLease(LeaseId id) => leases.Find(id);
 
     /// <summary>

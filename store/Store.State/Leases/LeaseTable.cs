@@ -15,8 +15,12 @@ sealed class LeaseTable
     const int RowBytes = 17;
     const byte Format = 1;
 
+    static readonly Comparer<Slot> ById = Comparer<Slot>.Create(static (a, b) => a.Id.CompareTo(b.Id));
+
     readonly AppliedBatch batch;
-    readonly SortedDictionary<LeaseId, LeaseInfo> leases = [];
+
+    /// <summary>A set, because a SortedDictionary cannot be walked from an id on.</summary>
+    readonly SortedSet<Slot> leases = new(ById);
 
     public LeaseTable(AppliedBatch batch) => this.batch = batch;
 
@@ -29,16 +33,20 @@ sealed class LeaseTable
     public CrowdedLeases Crowded { get; private set; } = CrowdedLeases.None;
 
     /// <summary>In order of their ids.</summary>
-    public IEnumerable<LeaseInfo> All => leases.Values;
+    public IEnumerable<LeaseInfo> All => leases.Select(slot => slot.Lease!);
 
-    public bool Contains(LeaseId id) => leases.ContainsKey(id);
+    /// <summary>Those with this id or a higher one, in order.</summary>
+    public IEnumerable<LeaseInfo> From(LeaseId first) =>
+        leases.GetViewBetween(new(first), new(new(long.MaxValue))).Select(slot => slot.Lease!);
 
-    public LeaseInfo? Find(LeaseId id) => leases.GetValueOrDefault(id);
+    public bool Contains(LeaseId id) => leases.Contains(new(id));
+
+    public LeaseInfo? Find(LeaseId id) => leases.TryGetValue(new(id), out var slot) ? slot.Lease : null;
 
     public void Restore(IKeyValueEngine engine)
     {
         foreach (var lease in Read(engine.Scan(Table.Meta, MetaKeys.Leases, MetaKeys.EndOf(MetaKeys.Leases))))
-            leases.Add(lease.Id, lease);
+            leases.Add(new(lease.Id, lease));
     }
 
     /// <summary>The leases of these rows, without their keys.</summary>
@@ -61,7 +69,7 @@ sealed class LeaseTable
     public StoreError Grant(LeaseId id, long grantedSeconds)
     {
         var lease = new LeaseInfo(id, grantedSeconds, remainingSeconds: 0);
-        if (!leases.TryAdd(id, lease))
+        if (!leases.Add(new(id, lease)))
             return StoreError.LeaseExists;
         Save(lease);
         return StoreError.None;
@@ -69,8 +77,11 @@ sealed class LeaseTable
 
     public void Remove(LeaseId id)
     {
-        if (leases.Remove(id, out var lease))
+        if (Find(id) is { } lease)
+        {
+            leases.Remove(new(id));
             Crowded = Crowded.Without(lease);
+        }
         batch.Delete(Table.Meta, MetaKeys.Lease(id));
     }
 
@@ -104,4 +115,7 @@ sealed class LeaseTable
         BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(9), lease.RemainingSeconds);
         batch.Put(Table.Meta, MetaKeys.Lease(lease.Id), row);
     }
+
+    /// <param name="Lease">Null in a slot that is only searched for.</param>
+    readonly record struct Slot(LeaseId Id, LeaseInfo? Lease = null);
 }

@@ -31,8 +31,9 @@ public sealed partial class Replica
 
     bool KnowsLeases => IsLeader && !removed && state.Applied >= leadingFrom;
 
-    /// <summary>Leases whose time has not begun yet on this leader; they count from when it began to lead.</summary>
-    readonly Queue<LeaseId> leasesToTakeUp = new();
+    /// <summary>This leader has started the time of all leases with lower ids; null when it has started all. A lease
+    /// that is taken up later still counts from when this member began to lead.</summary>
+    LeaseId? nextToTakeUp;
 
     long clusterVersionRetryTick;
     long incarnationRetryTick;
@@ -80,7 +81,6 @@ public sealed partial class Replica
     void ChangeLead()
     {
         leases.Clear();
-        leasesToTakeUp.Clear();
         lifted.Clear();
         (comparison, disputed) = (null, false);
         lastChange = LogIndex.Zero;
@@ -88,8 +88,7 @@ public sealed partial class Replica
             return;
         leadingSinceTick = now;
         leadingFrom = raft.Status.LastIndex;
-        foreach (var lease in state.Leases)
-            leasesToTakeUp.Enqueue(lease.Id);
+        nextToTakeUp = new(long.MinValue);
         // Before anybody writes: what is older than the first pair has no time.
         if (state.Timed is null)
             TellTime();
@@ -100,9 +99,12 @@ public sealed partial class Replica
 
     void TakeUpLeases()
     {
-        for (var n = 0; KnowsLeases && n < LeasesTakenUpPerTick && leasesToTakeUp.TryDequeue(out var id); n++)
-            if (state.FindLease(id) is { } lease)
-                TakeUp(lease);
+        if (!KnowsLeases || nextToTakeUp is not { } first)
+            return;
+        using var rest = state.LeasesFrom(first).GetEnumerator();
+        for (var n = 0; n < LeasesTakenUpPerTick && rest.MoveNext(); n++)
+            TakeUp(rest.Current);
+        nextToTakeUp = rest.MoveNext() ? rest.Current.Id : null;
     }
 
     void TakeUp(LeaseInfo lease)

@@ -402,19 +402,7 @@ public sealed class ReplicaTests
     public void A_new_leader_takes_up_very_many_leases_by_and_by_and_renews_each_at_once()
     {
         const int Leases = 12_000;
-        var trio = new ReplicaTrio();
-        for (var id = 1; id <= Leases; id++)
-        {
-            trio.Leader.Propose(
-                new()
-                {
-                    RequestId = (ulong)id,
-                    LeaseGrant = new() { ID = id, TTL = 60 },
-                }
-            );
-            if (id % 100 == 0)
-                trio.Settle();
-        }
+        var trio = TrioWithLeases(Leases);
         trio.Cut(trio.Leader);
         trio.Tick(40);
         Assert.Equal(Leases, trio.Leader.State.Leases.Count());
@@ -423,6 +411,44 @@ public sealed class ReplicaTests
         Assert.Equal(60, trio.Leader.RenewLease(new(Leases)).TtlSeconds);
         trio.Tick(500);
         Assert.Equal([Leases], trio.Leader.State.Leases.Select(lease => (int)lease.Id.Value));
+    }
+
+    /// <summary>No tick passes here. To note a lease anywhere takes at least the eight bytes of its id.</summary>
+    [Fact]
+    public void A_new_leader_commits_its_first_entry_without_work_for_each_lease()
+    {
+        const int Leases = 12_000;
+        Assert.InRange(BytesToTakeOver(Leases) - BytesToTakeOver(10), long.MinValue, 4 * Leases);
+
+        static long BytesToTakeOver(int leases)
+        {
+            var trio = TrioWithLeases(leases);
+            var (former, heir) = (trio.Leader, trio.Follower);
+            var (before, committed) = (GC.GetAllocatedBytesForCurrentThread(), former.CommitIndex);
+            former.TransferLeadership(ulong.MaxValue, heir.Status.Id);
+            trio.Settle();
+            var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
+            Assert.True(heir.IsLeader && heir.CommitIndex > committed);
+            return bytes;
+        }
+    }
+
+    static ReplicaTrio TrioWithLeases(int count)
+    {
+        var trio = new ReplicaTrio();
+        for (var id = 1; id <= count; id++)
+        {
+            trio.Leader.Propose(
+                new()
+                {
+                    RequestId = (ulong)id,
+                    LeaseGrant = new() { ID = id, TTL = 60 },
+                }
+            );
+            if (id % 100 == 0 || id == count)
+                trio.Settle();
+        }
+        return trio;
     }
 
     const ulong AFollower = 0;
