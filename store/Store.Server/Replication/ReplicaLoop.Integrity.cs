@@ -116,7 +116,7 @@ public sealed partial class ReplicaLoop
         }
         catch (ObjectDisposedException)
         {
-            // Replaced by a snapshot in the meantime.
+            // The member is stopping.
             return new() { Error = StoreError.Stopped };
         }
     }

@@ -326,12 +326,14 @@ public sealed class StoreNode : IAsyncDisposable
         }
     }
 
-    /// <summary>Whoever has begun to read the replaced state comes to the end of it.</summary>
+    /// <summary>Closes the replaced engine once the replica uses the new state. Most readers end within the delay. The
+    /// others begin again with the new state (<see cref="StateMachine.GiveWayTo"/>).</summary>
     async Task RetireAsync(RocksEngine replaced, Task former)
     {
         await former;
         try
         {
+            await Loop.AskAsync(static _ => true);
             await Task.Delay(options.RequestTimeout, time, stopping.Token);
         }
         catch (OperationCanceledException)

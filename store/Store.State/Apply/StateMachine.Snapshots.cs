@@ -2,9 +2,13 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <content>What a copy of the engine stands for.</content>
+/// <content>Snapshots: what a copy of the engine stands for, and how it replaces this state.</content>
 public sealed partial class StateMachine
 {
+    /// <summary>The other state takes the place of this one, whose engine may be closed from now on. Readers that find
+    /// it closed go on with the other state.</summary>
+    public void GiveWayTo(StateMachine next) => published.GiveWayTo(next.published);
+
     /// <summary>The point in the log that the engine's rows are the state of, read without opening it: for a checkpoint
     /// made beside the writer.</summary>
     public static SnapshotMetadata PointOf(IKeyValueEngine engine)

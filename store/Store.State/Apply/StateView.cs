@@ -4,7 +4,10 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>The state at one moment: immutable, readable from any number of places at once.</summary>
+/// <summary>
+/// The state at one moment: immutable, readable from any number of places at once. A view may be kept for any time.
+/// When a snapshot has replaced its state and the engine is closed, the newest view answers in its place.
+/// </summary>
 public sealed partial class StateView
 {
     readonly ViewSources published;
@@ -68,15 +71,8 @@ public sealed partial class StateView
     /// of a later view.
     /// </summary>
     /// <param name="costMax">AnswerTooLarge when the rows would take more memory.</param>
-    public RangeResult Range(RangeRequest request, long costMax = long.MaxValue)
-    {
-        for (var view = this; ; )
-        {
-            if (view.reader.Range(request, costMax) is { } result)
-                return result;
-            view = view.Overtaking();
-        }
-    }
+    public RangeResult Range(RangeRequest request, long costMax = long.MaxValue) =>
+        Read((request, costMax), static (view, asked) => IfAny(view.reader.Range(asked.request, asked.costMax)));
 
     /// <summary>Keys that a search through the range looks at, deleted ones too. They are not looked at for
     /// this.</summary>
@@ -85,49 +81,44 @@ public sealed partial class StateView
 
     /// <summary>Whether the path that the transaction takes here puts or deletes something. Only the comparisons are
     /// looked at.</summary>
-    public bool WouldWrite(TxnRequest request)
-    {
-        for (var view = this; ; )
-        {
-            if (TxnPlan.Make(view.reader, request) is { } plan)
-                return plan.Writes;
-            view = view.Overtaking();
-        }
-    }
+    public bool WouldWrite(TxnRequest request) =>
+        Read(request, static (view, request) => IfAny(TxnPlan.Make(view.reader, request))).Writes;
 
     /// <summary>
     /// Answers a transaction whose taken path only reads, without the log; null when it would write and so must be
     /// proposed. The request was checked by <see cref="RequestValidation.CheckTxn"/>.
     /// </summary>
     /// <param name="costMax">AnswerTooLarge when the answer would take more memory.</param>
-    public TxnResult? Txn(TxnRequest request, long costMax = long.MaxValue)
-    {
-        for (var view = this; ; )
-        {
-            if (TxnReader.TryRead(view.reader, request, costMax, out var result))
-                return result;
-            view = view.Overtaking();
-        }
-    }
+    public TxnResult? Txn(TxnRequest request, long costMax = long.MaxValue) =>
+        Read((request, costMax), static (view, asked) =>
+            (TxnReader.TryRead(view.reader, asked.request, asked.costMax, out var result), result)
+        );
 
     /// <summary>What the command will take in memory, if it is applied to this view.</summary>
     /// <param name="costMax">Counted no further than a little above it.</param>
-    public CommandWeight Weigh(Command command, long costMax) => new CommandScales(reader, costMax).Weigh(command);
+    public CommandWeight Weigh(Command command, long costMax) =>
+        Read((command, costMax), static (view, asked) =>
+            (true, new CommandScales(view.reader, asked.costMax).Weigh(asked.command))
+        );
 
     /// <summary>The same of a transaction that need not become a command.</summary>
-    public CommandWeight Weigh(TxnRequest request, long costMax) => new CommandScales(reader, costMax).Weigh(request);
-
-    /// <summary>The encoded KeyValue of one change, null when compaction has removed it.</summary>
-    public ReadOnlyMemory<byte>? KeyValue(RowId id) =>
-        published.Rows.Load(id) is { } row ? Row.KeyValue(row) : default(ReadOnlyMemory<byte>?);
+    public CommandWeight Weigh(TxnRequest request, long costMax) =>
+        Read((request, costMax), static (view, asked) =>
+            (true, new CommandScales(view.reader, asked.costMax).Weigh(asked.request))
+        );
 
     /// <summary>
     /// The encoded KeyValue that a revision has found, null when there was none or compaction has removed it.
     /// </summary>
-    internal ReadOnlyMemory<byte>? Before(ReadOnlySpan<byte> key, Revision revision) =>
-        IndexReader.Find(reader.Root, key) is { } entry && entry.TryAt(revision.Value - 1, out var id)
-            ? KeyValue(id)
-            : null;
+    internal ReadOnlyMemory<byte>? Before(ReadOnlyMemory<byte> key, Revision revision) =>
+        Read((key, revision), static (view, asked) => (true, view.LoadBefore(asked.key.Span, asked.revision)));
+
+    ReadOnlyMemory<byte>? LoadBefore(ReadOnlySpan<byte> key, Revision revision) =>
+        IndexReader.Find(reader.Root, key) is { } entry
+        && entry.TryAt(revision.Value - 1, out var id)
+        && published.Rows.Load(id) is { } row
+            ? Row.KeyValue(row)
+            : default(ReadOnlyMemory<byte>?);
 
     /// <summary>CRC-32C over keys and values up to the revision, as etcd computes HashKV; zero means now. Errors:
     /// Compacted, FutureRevision.</summary>
@@ -135,35 +126,57 @@ public sealed partial class StateView
 
     /// <summary>The same for somebody who may leave before it is done.</summary>
     /// <exception cref="OperationCanceledException">Nobody waits for it any more.</exception>
-    public HashResult HashKvUnlessGone(Revision revision, Func<bool> isGone)
-    {
-        for (var view = this; ; )
-        {
-            if (
-                HashReader.Hash(
-                    end => published.Engine.Scan(Table.Revisions, Array.Empty<byte>(), end),
-                    view.reader,
-                    revision.Value,
-                    isGone: isGone
-                ) is
-                { } result
-            )
-                return result;
-            view = view.Overtaking();
-        }
-    }
+    public HashResult HashKvUnlessGone(Revision revision, Func<bool> isGone) =>
+        Read((revision, isGone), static (view, asked) =>
+            HashReader.Hash(view.RowsUpTo, view.reader, asked.revision.Value, isGone: asked.isGone) is { } result
+                ? (true, result)
+                : (false, default)
+        );
+
+    IEnumerable<EngineRow> RowsUpTo(byte[] end) => published.Engine.Scan(Table.Revisions, Array.Empty<byte>(), end);
 
     /// <summary>This view or a later one, with its rows held for a long reader.</summary>
     public PinnedView Pin()
     {
-        for (var view = this; ; view = published.Latest)
-            if (PinnedView.TryPin(view, published, view.reader) is { } pinned)
-                return pinned;
+        for (var view = this; ; view = published.InUse.Latest)
+        {
+            try
+            {
+                if (PinnedView.TryPin(view, view.published, view.reader) is { } pinned)
+                    return pinned;
+            }
+            catch (ObjectDisposedException) when (view.published.IsReplaced)
+            {
+                // The state in use is pinned instead.
+            }
+        }
     }
 
     /// <summary>The index of keys for <see cref="IKeyValueEngine.Save"/>: of use to a start once everything up to this
     /// view is flushed.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Index() => SavedIndex.Of(reader.Root, Revision.Value);
+
+    /// <summary>Reads this view, or a later one if rows of this one are gone.</summary>
+    /// <param name="read">Its result is not whole when compaction has deleted a row that it needed.</param>
+    T Read<TAsked, T>(TAsked asked, Func<StateView, TAsked, (bool IsWhole, T Result)> read)
+    {
+        for (var view = this; ; )
+        {
+            try
+            {
+                if (read(view, asked) is (true, var result))
+                    return result;
+                view = view.Overtaking();
+            }
+            catch (ObjectDisposedException) when (view.published.IsReplaced)
+            {
+                view = published.InUse.Latest;
+            }
+        }
+    }
+
+    static (bool IsWhole, T Result) IfAny<T>(T? result)
+        where T : class => (result is not null, result!);
 
     /// <summary>The later view whose compaction deleted what this one still wanted to read.</summary>
     StateView Overtaking()

@@ -4,6 +4,7 @@ namespace Store.State;
 sealed class ViewSources
 {
     volatile StateView? latest;
+    volatile Succession succession;
 
     public ViewSources(IKeyValueEngine engine, long eventTailBytes, long cacheBytes)
     {
@@ -12,6 +13,7 @@ sealed class ViewSources
         Tail = new(eventTailBytes);
         Rows = new(engine, Cache, Missed);
         Events = new(this);
+        succession = new(this);
     }
 
     public IKeyValueEngine Engine { get; }
@@ -34,5 +36,23 @@ sealed class ViewSources
     {
         get => latest!;
         set => latest = value;
+    }
+
+    /// <summary>The sources of the state that is in use: these, until a snapshot replaces the state.</summary>
+    public ViewSources InUse => succession.InUse;
+
+    /// <summary>The engine of a replaced state may be closed at any moment.</summary>
+    public bool IsReplaced => InUse != this;
+
+    public void GiveWayTo(ViewSources next)
+    {
+        next.succession = succession;
+        succession.InUse = next;
+    }
+
+    /// <summary>Shared by all states of one replica, so that an old view keeps no state between in memory.</summary>
+    sealed class Succession(ViewSources first)
+    {
+        public volatile ViewSources InUse = first;
     }
 }

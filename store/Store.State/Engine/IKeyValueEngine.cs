@@ -15,7 +15,8 @@ public enum Table : byte
 /// An ordered, atomic, crash-safe map of bytes per <see cref="Table"/>. One writer; any number of concurrent readers.
 /// Writes are durable only once the implementation has flushed them; a crash loses a suffix of the writes, never part
 /// of a batch, across all tables. Two implementations: RocksDB for disks, a managed one for the simulator; both pass
-/// the same contract tests.
+/// the same contract tests. A closed engine throws <see cref="ObjectDisposedException"/>; snapshots and scans that have
+/// begun go on.
 /// </summary>
 public interface IKeyValueEngine
 {

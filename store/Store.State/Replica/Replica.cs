@@ -186,10 +186,11 @@ public sealed partial class Replica
     public void ReportSnapshot(NodeId id, LogIndex index, bool delivered) => raft.ReportSnapshot(id, index, delivered);
 
     /// <summary>The shell has replaced the engine's content by the snapshot of <see cref="Effects.Restore"/>: goes on
-    /// from there.</summary>
+    /// from there. The shell may close the replaced engine after this call.</summary>
     public void Restored(StateMachine state)
     {
         Invariant.Require(restoring is not null && state.Applied == restoring.Index);
+        this.state.GiveWayTo(state);
         this.state = state;
         restoring = null;
         raft.Applied(state.Applied);

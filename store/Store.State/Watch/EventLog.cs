@@ -41,7 +41,8 @@ public sealed record RevisionEvents(Revision Revision, IReadOnlyList<StoredEvent
 
 /// <summary>
 /// The changes from the compacted revision on, up to the newest published one: the newest from memory, older ones from
-/// the engine. One for the life of a state; safe for any number of readers beside the writer.
+/// the engine. One for the life of a state; safe for any number of readers beside the writer. When a snapshot has
+/// replaced the state and the engine is closed, the changes come from the state in use.
 /// </summary>
 public sealed partial class EventLog : IEventHistory
 {
@@ -65,6 +66,18 @@ public sealed partial class EventLog : IEventHistory
             return recent;
         if (low < Compacted.Value)
             return null;
+        try
+        {
+            return Scan(low, high);
+        }
+        catch (ObjectDisposedException) when (published.IsReplaced)
+        {
+            return published.InUse.Events.Read(new(low), new(high));
+        }
+    }
+
+    IEnumerable<RevisionEvents>? Scan(long low, long high)
+    {
         // The first row is read before compaction is looked at again: from then on the scan stands on one moment, and
         // what that moment lacks can only have been deleted by a compaction that was published before.
         var rows = published
@@ -80,7 +93,7 @@ public sealed partial class EventLog : IEventHistory
     }
 
     /// <summary>The newest compacted revision: what <see cref="Read"/> goes by.</summary>
-    public Revision Compacted => published.Latest.Compacted;
+    public Revision Compacted => published.InUse.Latest.Compacted;
 
     /// <summary>True when <see cref="Read"/> from here needs no disk.</summary>
     public bool InMemory(Revision from) => from > published.Latest.Revision || published.Tail.Has(from.Value);
@@ -96,6 +109,19 @@ public sealed partial class EventLog : IEventHistory
             return previous;
         if (storedEvent.IsCreate)
             return null;
+        try
+        {
+            return LoadPrevious(storedEvent);
+        }
+        catch (ObjectDisposedException) when (published.IsReplaced)
+        {
+            // Looked up by key: if the replaced state had diverged, the same row id may belong to another key now.
+            return published.InUse.Latest.Before(storedEvent.Key, storedEvent.Id.Main);
+        }
+    }
+
+    ReadOnlyMemory<byte>? LoadPrevious(StoredEvent storedEvent)
+    {
         var superseded = storedEvent.Superseded;
         while (!superseded.IsNone)
         {
@@ -106,7 +132,7 @@ public sealed partial class EventLog : IEventHistory
             superseded = Row.Superseded(row.Span);
         }
         // The revision has put the key anew, perhaps after it had deleted it.
-        return published.Latest.Before(storedEvent.Key.Span, storedEvent.Id.Main);
+        return published.Latest.Before(storedEvent.Key, storedEvent.Id.Main);
     }
 
     /// <param name="rows">Stands on its first row.</param>

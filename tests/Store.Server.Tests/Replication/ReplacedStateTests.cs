@@ -1,0 +1,53 @@
+using Google.Protobuf;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Mvccpb;
+using Store.State;
+using Xunit;
+using static Store.Server.Tests.NodeCluster;
+
+namespace Store.Server.Tests;
+
+public sealed class ReplacedStateTests
+{
+    [Fact]
+    public async Task A_reader_and_a_watcher_that_outlast_the_replaced_engine_get_their_answers()
+    {
+        await using var cluster = await StartAsync(3);
+        var (leader, follower) = await cluster.RolesAsync();
+        var first = (await PutAsync(cluster[follower], "k", "first")).Result!.Revision;
+        await PutAsync(cluster[follower], "k", "second");
+        var old = await ViewFromBeforeASnapshotAsync(cluster, leader, follower);
+        var folder = Path.Combine(cluster.Options(follower, []).DataDirectory, "member", "state", "engine-00000001");
+        await UntilAsync(() => !Directory.Exists(folder), "the replaced engine is closed and deleted");
+
+        var range = new RangeRequest { Key = ByteString.CopyFromUtf8("k"), Revision = first.Value };
+        Assert.Equal("first", ValueOf(Assert.Single(old.Range(range).KeyValues)));
+        var txn = old.Txn(new() { Success = { new RequestOp { RequestRange = range } } })!;
+        Assert.Equal("first", txn.Response!.Responses[0].ResponseRange.Kvs[0].Value.ToStringUtf8());
+        Assert.Equal(cluster[leader].Loop.View.HashKv(first).Hash, old.HashKv(first).Hash);
+        using (var pinned = old.Pin())
+            Assert.True(pinned.View.Revision > old.Revision);
+        var events = old.Events.Read(first, first.Next)!.SelectMany(revision => revision.Events).ToList();
+        Assert.Equal(["first", "second"], events.Select(change => ValueOf(change.KeyValue)));
+        Assert.Equal("first", ValueOf(old.Events.Previous(events[1])!.Value));
+    }
+
+    /// <summary>The follower is restarted, so this view has neither values nor events in memory.</summary>
+    static async Task<StateView> ViewFromBeforeASnapshotAsync(NodeCluster cluster, int leader, int follower)
+    {
+        await cluster.StopAsync(follower);
+        var viewTaken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var (loop, send) = (cluster[leader].Loop, cluster[leader].Loop.SendSnapshot);
+        loop.SendSnapshot = id => _ = viewTaken.Task.ContinueWith(_ => loop.Post(_ => send(id)), TaskScheduler.Default);
+        for (var i = 0; i < 1_500; i += 50)
+            await Task.WhenAll(Enumerable.Range(i, 50).Select(n => PutAsync(cluster[leader], $"k{n}", "v")));
+        await StoreNodeTests.CutLogAsync(cluster[leader]);
+        await cluster.StartAsync(follower);
+        var view = cluster[follower].Loop.View;
+        viewTaken.SetResult();
+        return view;
+    }
+
+    static string ValueOf(ReadOnlyMemory<byte> keyValue) =>
+        KeyValue.Parser.ParseFrom(keyValue.Span).Value.ToStringUtf8();
+}
