@@ -24,6 +24,7 @@ sealed class SimMember(World world, NodeId id)
     int incarnation;
     bool paused;
     bool showsLife;
+    bool installing;
     LogIndex checkedApplied;
 
     public NodeId Id => id;
@@ -62,7 +63,7 @@ sealed class SimMember(World world, NodeId id)
     {
         if (!IsUp)
             return;
-        (replica, Hub, paused) = (null, null, false);
+        (replica, Hub, paused, installing) = (null, null, false, false);
         incarnation++;
         whilePaused.Clear();
         received.Clear();
@@ -119,7 +120,7 @@ sealed class SimMember(World world, NodeId id)
     }
 
     /// <summary>Runs later unless this life of the member has ended by then.</summary>
-    void Later(long microseconds, Action action)
+    public void Later(long microseconds, Action action)
     {
         var current = incarnation;
         world.Schedule.After(microseconds, () =>
@@ -162,15 +163,17 @@ sealed class SimMember(World world, NodeId id)
             if (world.Options.Bug != Bug.CutUnflushedLog)
                 FlushEngine();
             Do(() => Replica.EngineFlushed(Replica.State.Applied));
-            CompactSome();
+            CompactSome(1 + world.Random.Next(20));
         }
         Later(world.Random.Next(200_000, 3_000_000), Flush);
     }
 
-    void CompactSome()
+    void CompactSome(int rows)
     {
+        if (installing)
+            return;
         var before = Replica.State.CompactedRows;
-        Replica.State.CompactSome(1 + world.Random.Next(20));
+        Replica.State.CompactSome(rows);
         if (world.Options.Bug == Bug.CompactTooFar && Replica.State.CompactedRows > before)
             Disk.DeleteRow(Replica.State.View.Compacted.Next);
     }
@@ -281,17 +284,26 @@ sealed class SimMember(World world, NodeId id)
     }
 
     /// <summary>First the engine is replaced, then the log restarts after it; a crash between finds an engine ahead of
-    /// its log.</summary>
+    /// its log. The replaced engine is closed a while after the replica has the new state.</summary>
     void Install(SnapshotMetadata snapshot)
     {
-        Disk.Held = true;
+        (Disk.Held, installing) = (true, true);
+        var replaced = Disk.Engine;
+        world.SlowReaders.Begin(this);
+        if (world.Options.Bug == Bug.CloseBeforeInstalled)
+            replaced.Close();
         Later(world.Random.Next(1_000, 30_000), () =>
         {
             Disk.Engine = received[snapshot.Index].Fork();
             received.Clear();
             checkedApplied = snapshot.Index;
             var state = StateMachine.Open(Disk.Engine, world.StateOptions);
-            Do(() => Replica.Restored(state));
+            Do(() =>
+            {
+                installing = false;
+                Replica.Restored(state);
+                Later(world.SlowReaders.GraceMicroseconds(), replaced.Close);
+            });
             if (IsUp)
                 Disk.Release(sequence => Do(() => Replica.Persisted(sequence)));
         });

@@ -107,4 +107,7 @@ public enum Bug
 
     /// <summary>The log is cut although a member that takes a snapshot needs what was written since.</summary>
     CutAwaitedLog,
+
+    /// <summary>While a snapshot is installed, the old state is closed before the new one is open.</summary>
+    CloseBeforeInstalled,
 }

@@ -15,7 +15,8 @@ public sealed record SimulationReport(
     int Events,
     int Crashes,
     int Elections,
-    int Snapshots
+    int Snapshots,
+    int OvertakenReads
 );
 
 /// <summary>A whole cluster in one thread, with its clients, watchers and bad luck; everything in it follows from the
@@ -35,6 +36,7 @@ public sealed class World
         Random = new(options.Seed);
         Network = new(this);
         Nemesis = new(this);
+        SlowReaders = new(this);
         faults = new(this);
     }
 
@@ -49,6 +51,8 @@ public sealed class World
     internal SimNetwork Network { get; }
 
     internal Nemesis Nemesis { get; }
+
+    internal SlowReaders SlowReaders { get; }
 
     internal LeaderCheck Leaders { get; } = new();
 
@@ -273,6 +277,7 @@ public sealed class World
             watchers.Sum(watcher => watcher.EventCount),
             faults.Crashes,
             Leaders.Count,
-            SnapshotsSent
+            SnapshotsSent,
+            SlowReaders.Overtaken
         );
 }

@@ -20,6 +20,7 @@ public sealed class MemoryEngine : IKeyValueEngine
     Content content;
     Content flushed;
     List<byte[]> saved = [];
+    bool closed;
 
     /// <param name="forgets">False: each write counts as flushed at once and nothing is kept for
     /// <see cref="Crash"/>.</param>
@@ -40,7 +41,7 @@ public sealed class MemoryEngine : IKeyValueEngine
 
     public void Write(EngineBatch batch)
     {
-        var next = content.With(batch);
+        var next = OpenContent.With(batch);
         if (forgets)
             unflushed.Add(next);
         else
@@ -48,12 +49,12 @@ public sealed class MemoryEngine : IKeyValueEngine
         content = next;
     }
 
-    public byte[]? Get(Table table, ReadOnlySpan<byte> key) => content.Get(table, key.ToArray());
+    public byte[]? Get(Table table, ReadOnlySpan<byte> key) => OpenContent.Get(table, key.ToArray());
 
     public IEnumerable<EngineRow> Scan(Table table, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to) =>
-        content.Scan(table, from.ToArray(), to?.ToArray());
+        OpenContent.Scan(table, from.ToArray(), to?.ToArray());
 
-    public IEngineSnapshot Snapshot() => content;
+    public IEngineSnapshot Snapshot() => OpenContent;
 
     public void Save(IEnumerable<ReadOnlyMemory<byte>> pieces) => saved = [.. pieces.Select(piece => piece.ToArray())];
 
@@ -66,18 +67,25 @@ public sealed class MemoryEngine : IKeyValueEngine
         unflushed.Clear();
     }
 
-    /// <summary>Loses the newest batches; what is left counts as flushed.</summary>
+    /// <summary>Loses the newest batches; what is left counts as flushed. A closed engine is open again, as after
+    /// a restart.</summary>
     public void Crash(int lostBatches)
     {
         Invariant.Require(lostBatches >= 0 && lostBatches <= unflushed.Count);
         var kept = unflushed.Count - lostBatches;
         content = kept == 0 ? flushed : unflushed[kept - 1];
+        closed = false;
         Flush();
     }
 
     /// <summary>An engine of its own with the same content, all of it flushed: how a snapshot travels in the
     /// simulator.</summary>
     public MemoryEngine Fork() => new(forgets, content) { saved = saved };
+
+    /// <summary>Reads and writes throw from now on.</summary>
+    public void Close() => closed = true;
+
+    Content OpenContent => closed ? throw new ObjectDisposedException(nameof(MemoryEngine)) : content;
 
     sealed record Content(ImmutableSortedSet<EngineRow> Revisions, ImmutableSortedSet<EngineRow> Meta, long Bytes)
         : IEngineSnapshot
