@@ -1,0 +1,138 @@
+using Google.Protobuf;
+using Grpc.Core;
+using LocalCluster;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+
+namespace EndToEnd.Tests;
+
+/// <summary>
+/// A follower serves reads and watches while it installs a snapshot. The test stops the installation in the middle: it
+/// holds the draft of the file that names the state in use.
+/// </summary>
+public sealed class ServingDuringInstallTests
+{
+    static readonly ByteString Key = ByteString.CopyFromUtf8("watched");
+    static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(60);
+
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Reads_are_answered_within_the_installation_and_watches_miss_no_event()
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(
+            Product.Store,
+            3,
+            Token,
+            null,
+            "--snapshot-catchup-entries=1",
+            "--memory-budget=128MiB",
+            "--election-timeout=2000"
+        );
+        var leader = await cluster.LeaderAsync(Token);
+        var follower = cluster.Members.First(member => member != leader);
+        List<long> revisions = [await PutAsync(leader, Key), await PutAsync(leader, Key)];
+        await RestartAsync(follower);
+        using var early = await WatchAsync(follower, from: 0);
+
+        using var draft = new HeldFile(Path.Combine(follower.DataDirectory, "member", "state", "current.tmp"));
+        follower.Pause();
+        revisions.AddRange(await WriteUntilTheLogIsCutAsync(leader));
+        follower.Resume();
+        await UntilAsync(() => Task.FromResult(draft.IsAwaited), follower);
+
+        var past = new RangeRequest
+        {
+            Key = Key,
+            Revision = revisions[0],
+            Serializable = true,
+        };
+        var read = await new KV.KVClient(follower.Channel).RangeAsync(past, cancellationToken: Token);
+        Assert.Equal(revisions[0], Assert.Single(read.Kvs).ModRevision);
+        using var within = await WatchAsync(follower, from: revisions[0]);
+        var seen = await EventsAsync(within, upTo: revisions[1]);
+        Assert.DoesNotContain("installed snapshot", follower.Log(), StringComparison.Ordinal);
+        draft.Dispose();
+
+        revisions.Add(await PutAsync(leader, Key));
+        Assert.Equal(revisions[2..], await EventsAsync(early, upTo: revisions[^1]));
+        Assert.Equal(revisions, [.. seen, .. await EventsAsync(within, upTo: revisions[^1])]);
+    }
+
+    /// <summary>Afterwards the member has neither values nor events in memory, and must ask its engine.</summary>
+    static async Task RestartAsync(MemberProcess member)
+    {
+        await member.WaitUntilReadyAsync(Token);
+        await member.StopAsync();
+        member.Start();
+        await member.WaitUntilReadyAsync(Token);
+    }
+
+    /// <summary>The log is cut when the engine was flushed, and 64 MiB of values make it flush.</summary>
+    /// <returns>The revisions in between that changed the watched key.</returns>
+    static async Task<List<long>> WriteUntilTheLogIsCutAsync(MemberProcess leader)
+    {
+        List<long> revisions = [];
+        for (var i = 0; i < 66; i++)
+        {
+            await PutAsync(leader, ByteString.CopyFromUtf8($"large{i}"), valueBytes: 1 << 20);
+            revisions.Add(await PutAsync(leader, Key));
+        }
+        using var http = new HttpClient();
+        await UntilAsync(HasFlushedAsync, leader);
+        revisions.Add(await PutAsync(leader, Key));
+        return revisions;
+
+        async Task<bool> HasFlushedAsync() =>
+            !(await http.GetStringAsync(new Uri($"{leader.ClientUrl}/metrics"), Token)).Contains(
+                "etcd_snap_fsync_duration_seconds_count 0\n",
+                StringComparison.Ordinal
+            );
+    }
+
+    static async Task<long> PutAsync(MemberProcess member, ByteString key, int valueBytes = 1)
+    {
+        var put = new PutRequest { Key = key, Value = UnsafeByteOperations.UnsafeWrap(new byte[valueBytes]) };
+        return (await new KV.KVClient(member.Channel).PutAsync(put, cancellationToken: Token)).Header.Revision;
+    }
+
+    static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(MemberProcess member, long from)
+    {
+        var call = new Watch.WatchClient(member.Channel).Watch(cancellationToken: Token);
+        await call.RequestStream.WriteAsync(
+            new()
+            {
+                CreateRequest = new() { Key = Key, StartRevision = from },
+            },
+            Token
+        );
+        Assert.True((await NextAsync(call)).Created);
+        return call;
+    }
+
+    static async Task<List<long>> EventsAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call, long upTo)
+    {
+        List<long> revisions = [];
+        while (revisions.LastOrDefault() < upTo)
+            revisions.AddRange((await NextAsync(call)).Events.Select(change => change.Kv.ModRevision));
+        return revisions;
+    }
+
+    static async Task<WatchResponse> NextAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call)
+    {
+        Assert.True(await call.ResponseStream.MoveNext(Token).WaitAsync(WaitMax, Token));
+        Assert.False(call.ResponseStream.Current.Canceled);
+        return call.ResponseStream.Current;
+    }
+
+    static async Task UntilAsync(Func<Task<bool>> condition, MemberProcess member)
+    {
+        var pause = TimeSpan.FromMilliseconds(20);
+        for (var waited = TimeSpan.Zero; !await condition(); waited += pause)
+        {
+            if (waited > WaitMax)
+                throw new TimeoutException($"{member.Name} has not come so far:\n{member.LogTail()}");
+            await Task.Delay(pause, Token);
+        }
+    }
+}
