@@ -1,0 +1,97 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Store.State;
+using Store.Storage;
+
+namespace Store.Server.Tests;
+
+/// <summary>A member's loop with its log, and no sockets. The test sees the reads and writes of its engine. No value is
+/// cached.</summary>
+sealed class LoopUnderTest : IAsyncDisposable
+{
+    readonly BootedStorage storage;
+    readonly LogWriter writer;
+
+    LoopUnderTest(ServerOptions options, BootedStorage storage, TlsDialing tls, TimeProvider time)
+    {
+        var logger = NullLogger.Instance;
+        (Options, this.storage) = (options, storage);
+        Identity = new(storage.ClusterId, storage.Self, options.Name);
+        Engine = new(storage.Engine);
+        Network = new(storage.ClusterId, storage.Self, options.InitialAdvertisePeerUrls, tls, time, logger);
+        writer = new(storage.Log, sequence => Loop!.Persisted(sequence), _ => { });
+        var state = StateMachine.Open(Engine, new() { ValueCacheBytes = 0 });
+        var replica = new Replica(NodeOptions.Replica(options, storage.Self), storage.Start, state, new Random(1));
+        Loop = new(replica, writer, Network, NodeOptions.Loop(options), time, logger);
+        writer.Start();
+        Loop.Start();
+    }
+
+    public ServerOptions Options { get; }
+
+    public MemberIdentity Identity { get; }
+
+    public ObservedEngine Engine { get; }
+
+    public PeerNetwork Network { get; }
+
+    public ReplicaLoop Loop { get; }
+
+    public static async Task<LoopUnderTest> StartAsync(ServerOptions options, TimeProvider time)
+    {
+        var logger = NullLogger.Instance;
+        var tls = new TlsDialing(null, from: null, logger);
+        var storage = await BootedStorage.OpenAsync(
+            options,
+            tls,
+            TimeProvider.System,
+            logger,
+            NodeCluster.Cancellation
+        );
+        return new(options, storage, tls, time);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Loop.Dispose();
+        await Network.DisposeAsync();
+        writer.Dispose();
+        storage.Log.Dispose();
+        storage.Engine.Dispose();
+        storage.Data.Dispose();
+    }
+
+    internal sealed class ObservedEngine(RocksEngine engine) : IKeyValueEngine
+    {
+        int rowsRead;
+
+        /// <summary>Single rows of keys, on any thread.</summary>
+        public int RowsRead => Volatile.Read(ref rowsRead);
+
+        /// <summary>Called on the loop's thread before each write.</summary>
+        public Action Writing { get; set; } = () => { };
+
+        public long AllocatedBytes => engine.AllocatedBytes;
+
+        public void Write(EngineBatch batch)
+        {
+            Writing();
+            engine.Write(batch);
+        }
+
+        public byte[]? Get(Table table, ReadOnlySpan<byte> key)
+        {
+            if (table == Table.Revisions)
+                Interlocked.Increment(ref rowsRead);
+            return engine.Get(table, key);
+        }
+
+        public IEnumerable<EngineRow> Scan(Table table, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to) =>
+            engine.Scan(table, from, to);
+
+        public IEngineSnapshot Snapshot() => engine.Snapshot();
+
+        public void Save(IEnumerable<ReadOnlyMemory<byte>> pieces) => engine.Save(pieces);
+
+        public IEnumerable<byte[]> Saved() => engine.Saved();
+    }
+}

@@ -1,0 +1,52 @@
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+using static Store.Server.Tests.NodeCluster;
+
+namespace Store.Server.Tests;
+
+public sealed class ReadingTxnTests
+{
+    static readonly ByteString Key = ByteString.CopyFromUtf8("k");
+
+    [Fact]
+    public Task A_transaction_that_only_reads_runs_once() => AssertRunsOnceAsync(new() { Success = { Get() } });
+
+    [Fact]
+    public Task A_lost_compare_and_swap_runs_once() =>
+        AssertRunsOnceAsync(
+            new()
+            {
+                Compare =
+                {
+                    new Compare
+                    {
+                        Key = Key,
+                        Target = Compare.Types.CompareTarget.Version,
+                        Version = 7,
+                    },
+                },
+                Success = { new RequestOp { RequestPut = new() { Key = Key } } },
+                Failure = { Get() },
+            }
+        );
+
+    static RequestOp Get() => new() { RequestRange = new() { Key = Key } };
+
+    /// <summary>Each run reads the key's row from the engine.</summary>
+    static async Task AssertRunsOnceAsync(TxnRequest request)
+    {
+        await using var cluster = await StartAsync(0, spare: 1);
+        await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0]), TimeProvider.System);
+        var memory = Admission.OfBytes(1 << 20, TimeProvider.System);
+        var service = new KvService(member.Options, member.Identity, member.Loop, memory);
+        var caller = new Caller(new DefaultHttpContext());
+        Assert.False((await service.PutAsync(new() { Key = Key, Value = Key }, caller)).Failed);
+
+        var before = member.Engine.RowsRead;
+        var response = Assert.IsType<TxnResponse>((await service.TxnAsync(request, caller)).Message);
+        Assert.Equal(Key, Assert.Single(response.Responses[0].ResponseRange.Kvs).Value);
+        Assert.Equal(1, member.Engine.RowsRead - before);
+    }
+}
