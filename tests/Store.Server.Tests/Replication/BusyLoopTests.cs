@@ -1,0 +1,79 @@
+using System.IO.Pipelines;
+using Google.Protobuf;
+using Microsoft.Extensions.Time.Testing;
+using Store.Protocol.Etcdserverpb;
+using Store.Raft;
+using Store.State;
+using Xunit;
+using static Store.Server.Tests.NodeCluster;
+
+namespace Store.Server.Tests;
+
+public sealed class BusyLoopTests
+{
+    static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task Compaction_comes_to_an_end_although_every_turn_of_the_loop_has_a_write()
+    {
+        const int Revisions = 2_000;
+        await using var cluster = await StartAsync(1);
+        var node = await cluster.LeaderAsync();
+        await Task.WhenAll(Enumerable.Range(0, Revisions).Select(_ => PutAsync(node, "old", "v")));
+        var ended = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var turnsCompacting = 0;
+        // Each turn queues the input of the next, so the loop never finds its inbox empty.
+        void Load(Replica replica)
+        {
+            if (replica.State.IsCompacting)
+                turnsCompacting++;
+            if (turnsCompacting > Revisions || (replica.State.CompactedRows > 0 && !replica.State.IsCompacting))
+            {
+                ended.SetResult(replica.State.CompactedRows);
+                return;
+            }
+            var put = new PutRequest { Key = ByteString.CopyFromUtf8("load") };
+            _ = node.Loop.ProposeAsync(new() { Put = put }, request: null);
+            node.Loop.Post(Load);
+        }
+
+        var compaction = new CompactionRequest { Revision = node.Loop.View.Revision.Value };
+        var compacted = await node.Loop.AskAsync(replica =>
+        {
+            Load(replica);
+            return node.Loop.ProposeAsync(new() { Compaction = compaction }, request: null);
+        });
+        Assert.Equal(StoreError.None, (await compacted).Error);
+        Assert.Equal(Revisions - 1, await ended.Task.WaitAsync(WaitMax, Cancellation));
+    }
+
+    /// <summary>The test is the leader. The member has no link to it, and answers on the leader's connection.</summary>
+    [Fact]
+    public async Task A_follower_answers_its_leader_while_one_apply_holds_its_loop()
+    {
+        var time = new FakeTimeProvider();
+        await using var cluster = await StartAsync(0, spare: 2);
+        await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0, 1]), time);
+        var (self, leader) = (member.Identity.MemberId, InitialMembership.Of(cluster.Options(1, [0, 1])).Self);
+        var (term, last) = (new Term(2), member.Loop.Status.LastIndex);
+        await UntilAsync(() => member.Loop.Status.Applied == last, "the first entries are applied");
+        member.Loop.Receive([new Message.AppendEntries(leader, self, term, last, new(1), last, [])]);
+        await UntilAsync(() => member.Loop.Status.Leader == leader, "the member follows");
+        var answers = new Pipe();
+        var hello = new PeerHandshake(PeerChannel.Messages, member.Identity.ClusterId, leader, self, []);
+        member.Network.Attach(leader, new(member.Network, hello, answers.Writer, _ => { }));
+
+        // Time passes only within the apply. The timers run on the loop's thread then, so no turn comes between.
+        member.Engine.Writing = () => time.Advance(3 * NodeOptions.Loop(member.Options).TickInterval);
+        Entry entry = new(term, last.Next, EntryKind.Normal, default);
+        member.Loop.Receive([new Message.AppendEntries(leader, self, term, last, new(1), entry.Index, [entry])]);
+        await UntilAsync(() => member.Loop.Status.Applied == entry.Index, "the entry is applied");
+
+        await answers.Writer.CompleteAsync();
+        var sent = await PeerFrames
+            .EnumerateAsync(answers.Reader, Cancellation)
+            .Select(frame => MessageCodec.Read(frame.Type, frame.Payload, self, leader))
+            .ToListAsync(Cancellation);
+        Assert.Contains(new Message.HeartbeatReply(self, leader, term, 0), sent);
+    }
+}
