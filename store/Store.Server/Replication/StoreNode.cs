@@ -22,7 +22,8 @@ public sealed class StoreNode : IAsyncDisposable
     readonly ServerOptions options;
     readonly TimeProvider time;
     readonly ILogger logger;
-    readonly BootedStorage storage;
+    readonly DataDirectory data;
+    readonly WriteAheadLog log;
     readonly PeerTls tls;
     readonly LogWriter writer;
     readonly EngineFlusher flusher;
@@ -42,9 +43,11 @@ public sealed class StoreNode : IAsyncDisposable
     RocksEngine engine;
     int disposed;
 
+    /// <param name="storage">Not kept: its state must leave the memory when a snapshot replaces it.</param>
     StoreNode(ServerOptions options, BootedStorage storage, PeerTls tls, TimeProvider time, ILogger logger)
     {
-        (this.options, this.storage, this.tls, this.time, this.logger) = (options, storage, tls, time, logger);
+        (this.options, this.tls, this.time, this.logger) = (options, tls, time, logger);
+        (data, log) = (storage.Data, storage.Log);
         Identity = new(storage.ClusterId, storage.Self, options.Name);
         news = new(storage.ClusterId, storage.Self, logger);
         rights = new(storage.State.View.Auth, logger);
@@ -74,7 +77,7 @@ public sealed class StoreNode : IAsyncDisposable
         snapshotOutbox = new(network, CreateSnapshot, () => Loop.Status.Term, SnapshotMade, ReportSnapshot, logger);
         snapshotInbox = new(storage.Data.Snapshots, Loop, storage.Self, time, logger);
         server.Snapshots = snapshotInbox;
-        Wire();
+        Wire(storage.IsNew);
     }
 
     public MemberIdentity Identity { get; }
@@ -93,12 +96,12 @@ public sealed class StoreNode : IAsyncDisposable
     }
 
     /// <inheritdoc cref="WriteAheadLog.LastWriteIn"/>
-    public DateTime LastWrite => storage.Log.LastWrite;
+    public DateTime LastWrite => log.LastWrite;
 
     /// <summary>See <see cref="RocksEngine.Compact"/>.</summary>
     public void GiveSpaceBack()
     {
-        var (path, before, started) = (storage.Data.Path, Size, time.GetTimestamp());
+        var (path, before, started) = (data.Path, Size, time.GetTimestamp());
         Log.DefragmentStarting(logger);
         Log.Defragmenting(
             logger,
@@ -161,7 +164,7 @@ public sealed class StoreNode : IAsyncDisposable
         var node = new StoreNode(options, storage, tls, time, logger);
         try
         {
-            await node.RunAsync(cancellationToken);
+            await node.RunAsync(storage, cancellationToken);
             return node;
         }
         catch
@@ -171,12 +174,12 @@ public sealed class StoreNode : IAsyncDisposable
         }
     }
 
-    void Wire()
+    void Wire(bool isNew)
     {
         network.Reached = id => Loop.Post(replica => replica.ReportConnected(id));
         network.Unreachable = id => Loop.Post(replica => replica.ReportUnreachable(id));
         network.Received = server.Received = Loop.Receive;
-        if (storage.IsNew)
+        if (isNew)
             Guard();
         network.ToldRemoved = () => End(Removal);
         Loop.Applied = Follow;
@@ -200,7 +203,7 @@ public sealed class StoreNode : IAsyncDisposable
         Loop.LeadershipChanged += _ => guard.End();
     }
 
-    async Task RunAsync(CancellationToken cancellationToken)
+    async Task RunAsync(BootedStorage storage, CancellationToken cancellationToken)
     {
         // Who a member that joins for the first time must reach stands in nobody's log yet but the others'.
         foreach (var member in storage.KnownMembers.Where(member => member.Id != storage.Self))
@@ -260,7 +263,7 @@ public sealed class StoreNode : IAsyncDisposable
             {
                 var attributes = new MemberAttributes
                 {
-                    MemberId = storage.Self.Value,
+                    MemberId = Identity.MemberId.Value,
                     Name = options.Name,
                     Version = ServerVersion.Cluster,
                 };
@@ -273,9 +276,9 @@ public sealed class StoreNode : IAsyncDisposable
                 if (reply.Error == StoreError.None && IsPublished())
                     Log.AttributesPublished(
                         logger,
-                        storage.Self.ToString(),
+                        Identity.MemberId.ToString(),
                         $"{{Name:{options.Name} ClientURLs:[{string.Join(' ', options.AdvertiseClientUrls)}]}}",
-                        storage.ClusterId.ToString("x"),
+                        Identity.ClusterId.ToString("x"),
                         FlagSyntax.Duration(options.RequestTimeout)
                     );
                 else
@@ -289,12 +292,12 @@ public sealed class StoreNode : IAsyncDisposable
     }
 
     bool IsPublished() =>
-        Loop.View.Cluster.Members.TryGetValue(storage.Self, out var self)
+        Loop.View.Cluster.Members.TryGetValue(Identity.MemberId, out var self)
         && string.Equals(self.Name, options.Name, StringComparison.Ordinal)
         && string.Equals(self.Version, ServerVersion.Cluster, StringComparison.Ordinal)
         && self.ClientUrls.SequenceEqual(options.AdvertiseClientUrls, StringComparer.Ordinal);
 
-    OutgoingSnapshot CreateSnapshot() => storage.Data.Snapshots.Create(Volatile.Read(ref engine), StateMachine.PointOf);
+    OutgoingSnapshot CreateSnapshot() => data.Snapshots.Create(Volatile.Read(ref engine), StateMachine.PointOf);
 
     void SnapshotMade(NodeId to, LogIndex index) => Loop.Post(replica => replica.ReportSnapshotMade(to, index));
 
@@ -310,7 +313,7 @@ public sealed class StoreNode : IAsyncDisposable
             using var installing = received;
             StoreMetrics.SnapshotsApplying.Set(1);
             var (started, metadata) = (time.GetTimestamp(), received.Metadata);
-            var installed = storage.Data.Snapshots.Install(received, NodeOptions.Rocks(options));
+            var installed = data.Snapshots.Install(received, NodeOptions.Rocks(options));
             var replaced = Interlocked.Exchange(ref engine, installed);
             flusher.Replace(installed, metadata.Index);
             Loop.Restored(StateMachine.Open(installed, NodeOptions.State(options)));
@@ -381,10 +384,10 @@ public sealed class StoreNode : IAsyncDisposable
         writer.Dispose();
         flusher.Dispose();
         snapshotInbox.Dispose();
-        storage.Log.Dispose();
+        log.Dispose();
         await retired;
         Volatile.Read(ref engine).Dispose();
-        storage.Data.Dispose();
+        data.Dispose();
         stopping.Dispose();
     }
 }

@@ -32,6 +32,23 @@ public sealed class ReplacedStateTests
         Assert.Equal("first", ValueOf(old.Events.Previous(events[1])!.Value));
     }
 
+    /// <summary>It has an index of all keys and a cache of its own.</summary>
+    [Fact]
+    public async Task The_state_that_a_member_started_with_leaves_the_memory_when_it_is_replaced()
+    {
+        await using var cluster = await StartAsync(3);
+        var (leader, follower) = await cluster.RolesAsync();
+        var old = new WeakReference((await ViewFromBeforeASnapshotAsync(cluster, leader, follower)).Events);
+        await UntilAsync(() => Count(cluster[follower]) == 1_500, "the state has arrived");
+        await UntilAsync(IsCollected, "the old state is collected", seconds: 2);
+
+        bool IsCollected()
+        {
+            GC.Collect();
+            return !old.IsAlive;
+        }
+    }
+
     /// <summary>The follower is restarted, so this view has neither values nor events in memory.</summary>
     static async Task<StateView> ViewFromBeforeASnapshotAsync(NodeCluster cluster, int leader, int follower)
     {
