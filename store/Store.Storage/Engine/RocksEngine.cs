@@ -25,7 +25,6 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     readonly string folder;
     readonly RocksOptions options;
     readonly DatabaseHandle database;
-    readonly ReadOptionsHandle readOptions = new(snapshot: 0);
     readonly BatchHandle native;
 
     /// <summary>A checkpoint must not get pieces that were saved after it: they would be ahead of its rows.</summary>
@@ -100,7 +99,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     public byte[]? Get(Table table, ReadOnlySpan<byte> key)
     {
         using var use = database.Use();
-        return Get(readOptions, table, key);
+        return Get(database.ReadOptions, table, key);
     }
 
     byte[]? Get(ReadOptionsHandle how, Table table, ReadOnlySpan<byte> key)
@@ -264,7 +263,6 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     {
         database.Dispose();
         native.Dispose();
-        readOptions.Dispose();
     }
 
     sealed class Frozen : IEngineSnapshot
