@@ -4,6 +4,9 @@ namespace Store.Raft;
 /// committed.</summary>
 public sealed partial class RaftNode
 {
+    /// <summary>The last append that was answered as accepted.</summary>
+    (Term Term, LogIndex Last) accepted;
+
     internal RaftLog Log { get; }
 
     /// <summary>The configuration with which the cluster began, while the log still reaches back to its beginning; else
@@ -42,7 +45,14 @@ public sealed partial class RaftNode
         }
         TakeEntries(append.Entries);
         var last = append.PreviousIndex + (ulong)append.Entries.Count;
-        CommitTo(LogIndex.Min(append.Commit, last));
+        var commit = LogIndex.Min(append.Commit, last);
+        // It only tells of a commit, and the answer would repeat the one before. If that one was lost, the leader asks
+        // again after each heartbeat, and has an answer once it has no commit to tell.
+        var isNotice = append.Entries.Count == 0 && commit > Commit && accepted == (Term, last);
+        CommitTo(commit);
+        if (isNotice)
+            return;
+        accepted = (Term, last);
         SendWhenDurable(new Message.AppendAccepted(Id, append.From, Term, last));
     }
 

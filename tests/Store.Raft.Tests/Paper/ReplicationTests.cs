@@ -19,6 +19,24 @@ public sealed class ReplicationTests
             Assert.Equal(["a", "b"], member.AppliedCommands);
     }
 
+    [Fact]
+    public void The_news_of_a_commit_gets_no_answer_and_a_lost_acceptance_is_repeated_after_a_heartbeat()
+    {
+        var cluster = new TestCluster(3);
+        cluster.Elect(1);
+        cluster.Cut(3, 1);
+        var accepted = new List<NodeId>();
+        cluster.Sent = (message, _) => accepted.AddRange(message is Message.AppendAccepted ? [message.From] : []);
+        cluster.Propose(1, "a");
+        cluster.Stabilize();
+        Assert.Equal([new(2), new(3)], accepted);
+        Assert.Equal(["a"], cluster[3].AppliedCommands);
+
+        cluster.Heal();
+        cluster.Tick();
+        Assert.All(cluster[1].Node.Status.Followers, follower => Assert.Equal(new(2), follower.Match));
+    }
+
     /// <summary>§6.4 of the dissertation</summary>
     [Theory]
     [InlineData(1)]
