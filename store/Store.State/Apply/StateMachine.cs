@@ -176,19 +176,24 @@ public sealed partial class StateMachine
     /// <summary>Rows that compaction has deleted since the start.</summary>
     public long CompactedRows => compactor.Deleted;
 
+    /// <summary>Rows that it has looked at for this: each that was written, once.</summary>
+    public long CompactionVisits => compactor.Visited;
+
     /// <summary>
-    /// Works off a bounded piece of what compaction left to delete; false when nothing is left. Called between applies,
-    /// also when there is nothing to apply: it takes up into the cache what readers missed.
+    /// Works off a bounded piece of what compaction left to delete; false when nothing is left that it may. Called
+    /// between applies, also when there is nothing to apply: it takes up into the cache what readers missed.
     /// </summary>
-    public bool CompactSome(int rowsMax)
+    /// <param name="upTo">Rows of later revisions stay: a saved index needs them. Null: none does.</param>
+    public bool CompactSome(int rowsMax, Revision? upTo = null)
     {
         store.RefreshCache();
-        if (compactor.IsIdle)
+        var last = upTo?.Value ?? long.MaxValue;
+        if (compactor.IsIdle || compactor.Reached >= last)
             return false;
         store.BeginDeleting();
-        compactor.Step(rowsMax);
+        compactor.Step(rowsMax, last);
         Publish();
-        return !compactor.IsIdle;
+        return !compactor.IsIdle && compactor.Reached < last;
     }
 
     void Restore()

@@ -10,7 +10,7 @@ sealed class ViewSources
     {
         Engine = engine;
         Cache = new(cacheBytes);
-        Tail = new(eventTailBytes);
+        Tail = new(eventTailBytes, slabBytesMax: Math.Max(cacheBytes, 4 * eventTailBytes));
         Rows = new(engine, Cache, Missed);
         Events = new(this);
         succession = new(this);

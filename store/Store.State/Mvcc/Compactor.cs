@@ -29,19 +29,24 @@ sealed class Compactor(ViewSources published, MvccStore store)
     /// <summary>Rows, since the start.</summary>
     public long Deleted { get; private set; }
 
+    /// <summary>Rows that were looked at, since the start.</summary>
+    public long Visited { get; private set; }
+
     /// <summary>No row of a later revision has been deleted.</summary>
-    public long Reached => progress.IsDone ? progress.Finished : progress.Position.Main.Value;
+    public long Reached =>
+        Math.Max(progress.Finished, progress.Position.Main.Value - (progress.Position.Sub == 0 ? 1 : 0));
 
     /// <summary>Everything that may be deleted is.</summary>
     public bool IsIdle => progress.IsDone && progress.Finished == store.Compacted;
 
     /// <summary>Looks at up to so many rows, or fewer if they are large.</summary>
-    public void Step(int rowsMax)
+    /// <param name="upTo">No row of a later revision is looked at. Above <see cref="Reached"/>.</param>
+    public void Step(int rowsMax, long upTo)
     {
-        Invariant.Require(rowsMax > 0 && !IsIdle);
+        Invariant.Require(rowsMax > 0 && !IsIdle && upTo > Reached);
         if (progress.IsDone)
             progress = new(progress.Finished, store.Compacted, new(new(Math.Max(progress.Finished, 0)), 0));
-        var next = Walk(rowsMax);
+        var next = Walk(rowsMax, Math.Min(upTo, progress.Target));
         Deleted += batch.Operations.Count;
         progress = next is { } position
             ? progress with
@@ -55,9 +60,9 @@ sealed class Compactor(ViewSources published, MvccStore store)
     }
 
     /// <summary>The position after the step; null at the end.</summary>
-    RowId? Walk(int rowsMax)
+    RowId? Walk(int rowsMax, long upTo)
     {
-        var end = new RowId(new(progress.Target + 1), 0);
+        var end = new RowId(new(upTo + 1), 0);
         var (seen, bytes) = (0, 0L);
         foreach (
             var (key, value) in published.Engine.Scan(
@@ -73,11 +78,12 @@ sealed class Compactor(ViewSources published, MvccStore store)
             bytes += value.Length;
             Visit(id, Row.Checked(value));
         }
-        return null;
+        return upTo < progress.Target ? end : null;
     }
 
     void Visit(RowId id, byte[] row)
     {
+        Visited++;
         var superseded = Row.Superseded(row);
         var isDead = Row.IsTombstone(row) && id.Main.Value < progress.Target;
         var isNew = id.Main.Value > progress.Finished;

@@ -10,7 +10,9 @@ namespace Store.State;
 /// slot's events go, or puts a later revision there; (3) the reader finds its own revision, whose events never change,
 /// or something else, and then goes to the engine.
 /// </remarks>
-sealed class EventTail(long bytesMax)
+/// <param name="slabBytesMax">An event keeps the whole slab of the cache in which its row stands. It goes once the
+/// cache has taken so many bytes of slabs after it.</param>
+sealed class EventTail(long bytesMax, long slabBytesMax)
 {
     const int SlotsMax = 1 << 17;
 
@@ -18,14 +20,15 @@ sealed class EventTail(long bytesMax)
     const int EventOverhead = 160;
 
     TailBatch?[] slots = new TailBatch?[1024];
-    readonly Queue<int> sizes = new();
+    readonly Queue<(int Bytes, long SlabsTaken)> sizes = new();
     long first;
     long bytes;
 
     long Next => first + sizes.Count;
 
     /// <param name="changes">All those of some revisions, in their order.</param>
-    public void Add(ReadOnlySpan<TailChange> changes)
+    /// <param name="slabsTaken">See <see cref="ValueCache.TakenBytes"/>.</param>
+    public void Add(ReadOnlySpan<TailChange> changes, long slabsTaken)
     {
         if (sizes.Count == 0 && !changes.IsEmpty)
             first = changes[0].Id.Main.Value;
@@ -33,7 +36,7 @@ sealed class EventTail(long bytesMax)
         {
             var batch = TailBatch.StartOf(changes);
             for (var revision = batch.First; revision <= batch.Last; revision++)
-                Add(batch, SizeOf(batch.ChangesOf(revision)));
+                Add(batch, SizeOf(batch.ChangesOf(revision)), slabsTaken);
             changes = changes[batch.Count..];
         }
     }
@@ -75,14 +78,14 @@ sealed class EventTail(long bytesMax)
         return batch is not null && revision >= batch.First && revision <= batch.Last ? batch : null;
     }
 
-    void Add(TailBatch batch, int size)
+    void Add(TailBatch batch, int size, long slabsTaken)
     {
         if (sizes.Count == slots.Length)
             MakeRoom();
         slots[Next & (slots.Length - 1)] = batch;
-        sizes.Enqueue(size);
+        sizes.Enqueue((size, slabsTaken));
         bytes += size;
-        while (bytes > bytesMax && sizes.Count > 1)
+        while (sizes.Count > 1 && (bytes > bytesMax || slabsTaken - sizes.Peek().SlabsTaken > slabBytesMax))
             Forget();
     }
 
@@ -102,7 +105,7 @@ sealed class EventTail(long bytesMax)
     void Forget()
     {
         slots[first++ & (slots.Length - 1)] = null;
-        bytes -= sizes.Dequeue();
+        bytes -= sizes.Dequeue().Bytes;
     }
 
     static int SizeOf(ReadOnlySpan<TailChange> changes)
@@ -124,8 +127,9 @@ readonly record struct TailChange(RowId Id, ReadOnlyMemory<byte> Row, ReadOnlyMe
 /// </summary>
 sealed class TailBatch
 {
-    /// <summary>A batch is held for as long as its last revision: so many changes beyond the tail's bytes.</summary>
-    const int ChangesMax = 64;
+    /// <summary>A batch is held for as long as its last revision: so much beyond the tail's own bound.</summary>
+    const int ChangesMax = 64,
+        BytesMax = 256 << 10;
 
     readonly TailChange[] changes;
     RevisionEvents?[]? events;
@@ -142,14 +146,16 @@ sealed class TailBatch
     /// <summary>Of the first revisions among the changes: a large one alone, or some small ones.</summary>
     public static TailBatch StartOf(ReadOnlySpan<TailChange> changes)
     {
-        var count = Math.Min(changes.Length, ChangesMax);
-        if (count < changes.Length)
-            count -= changes[count].Id.Sub;
-        if (count == 0)
+        var (count, bytes) = (0, 0L);
+        while (count < changes.Length && count < ChangesMax && bytes < BytesMax)
         {
-            for (count = ChangesMax; count < changes.Length && changes[count].Id.Sub > 0; )
-                count++;
+            bytes += changes[count].Row.Length + changes[count].Previous.Length;
+            count++;
         }
+        if (count < changes.Length && changes[count].Id.Main != changes[0].Id.Main)
+            return new(changes[..(count - changes[count].Id.Sub)].ToArray());
+        while (count < changes.Length && changes[count].Id.Sub > 0)
+            count++;
         return new(changes[..count].ToArray());
     }
 

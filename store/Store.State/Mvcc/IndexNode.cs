@@ -7,7 +7,7 @@ namespace Store.State;
 abstract class IndexNode(long epoch)
 {
     /// <summary>A leaf with more is split at its next change, until a long key stands alone: whoever writes a short key
-    /// beside it would copy it each time.</summary>
+    /// beside it would copy it again and again.</summary>
     public const int BytesMax = 32 << 10;
 
     public readonly long Epoch = epoch;
@@ -29,7 +29,7 @@ abstract class IndexNode(long epoch)
     /// <summary>A copy.</summary>
     public abstract byte[] FirstKey { get; }
 
-    /// <summary>Of the keys that are written anew with each change here.</summary>
+    /// <summary>Of the keys here, without those below.</summary>
     public abstract int Bytes { get; }
 
     /// <summary>Slots at most.</summary>
@@ -39,9 +39,6 @@ abstract class IndexNode(long epoch)
     public bool IsVoidAt(long revision) => Live == 0 && MaxMod <= revision;
 
     public abstract IndexNode Editable(long epoch);
-
-    /// <summary>Moves the upper part, from the slot on, to a new node.</summary>
-    public abstract IndexNode SplitAt(int slot);
 
     protected abstract void Recount();
 

@@ -9,6 +9,8 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
     /// deep.</summary>
     public const int Capacity = 32;
 
+    const int ShortKeyBytes = 512;
+
     Separators separators = Separators.None;
     Slots children;
 
@@ -54,6 +56,11 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
         Children[--Count] = null!;
     }
 
+    /// <summary>Copies the short ones. Each would else keep old memory, where nothing else lives any more, from being
+    /// given back.</summary>
+    public void RenewSeparators() =>
+        separators = new(Array.ConvertAll([.. separators.Keys], key => key.Length > ShortKeyBytes ? key : [.. key]));
+
     /// <summary>The child in the slot takes over all slots of the next one.</summary>
     public void Merge(int slot)
     {
@@ -79,7 +86,8 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
                 MaxMod = MaxMod,
             };
 
-    public override IndexNode SplitAt(int slot)
+    /// <summary>Moves the upper part, from the slot on, to a new node.</summary>
+    public InnerNode SplitAt(int slot)
     {
         var right = new InnerNode(Epoch) { separators = new([.. separators.Keys[slot..]]), Count = Count - slot };
         separators = new([.. separators.Keys[..slot]]);

@@ -1,86 +1,8 @@
-using System.Buffers.Binary;
-
 namespace Store.State;
 
 /// <summary>The newest change of a key, without its value.</summary>
 /// <param name="Create">Zero for a tombstone, and so is all behind it.</param>
 readonly record struct KeyChange(RowId Id, long Create, long Version, long Lease, int ValueBytes, bool Tombstone);
-
-/// <summary>An earlier change of a key that compaction has not removed yet.</summary>
-readonly struct OlderRow(RowId id, bool tombstone)
-{
-    public const int Bytes = 12;
-
-    readonly int subAndFlag = tombstone ? id.Sub | int.MinValue : id.Sub;
-
-    public readonly long Main = id.Main.Value;
-
-    public bool Tombstone => subAndFlag < 0;
-
-    public RowId Id => new(new(Main), subAndFlag & int.MaxValue);
-
-    public void Write(List<byte> to)
-    {
-        Span<byte> bytes = stackalloc byte[Bytes];
-        BinaryPrimitives.WriteInt64LittleEndian(bytes, Main);
-        BinaryPrimitives.WriteInt32LittleEndian(bytes[8..], subAndFlag);
-        to.AddRange(bytes);
-    }
-
-    public static OlderRow Read(ReadOnlySpan<byte> bytes)
-    {
-        var subAndFlag = BinaryPrimitives.ReadInt32LittleEndian(bytes[8..]);
-        return new(
-            new(new(BinaryPrimitives.ReadInt64LittleEndian(bytes)), subAndFlag & int.MaxValue),
-            tombstone: subAndFlag < 0
-        );
-    }
-}
-
-/// <summary>
-/// The earlier changes of a key, in ascending order. Entries of the same key share the array, and each sees the first
-/// so many: the history of a state machine never branches, so the next entry may append behind what this one sees.
-/// </summary>
-readonly struct OlderRows(OlderRow[]? rows, int count)
-{
-    public OlderRow[]? Shared => rows;
-
-    public int Count => count;
-
-    public OlderRow this[int index] => rows![index];
-
-    public OlderRows With(OlderRow next)
-    {
-        var longer = rows;
-        if (longer is null)
-            longer = new OlderRow[1];
-        else if (longer.Length == count)
-            Array.Resize(ref longer, count * 2);
-        longer[count] = next;
-        return new(longer, count + 1);
-    }
-
-    public OlderRows From(int first) =>
-        first == 0 ? this
-        : first == count ? default
-        : new(rows![first..count], count - first);
-
-    /// <summary>The last one at or before the revision; -1 when there is none.</summary>
-    public int LastAt(long revision)
-    {
-        int low = 0,
-            high = count;
-        while (low < high)
-        {
-            var middle = (low + high) >>> 1;
-            if (rows![middle].Main <= revision)
-                low = middle + 1;
-            else
-                high = middle;
-        }
-        return low - 1;
-    }
-}
 
 /// <summary>All that memory knows of one key, as it was when the entry was read: its newest change and where the older
 /// ones stand.</summary>

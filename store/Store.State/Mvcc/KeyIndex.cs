@@ -17,24 +17,40 @@ namespace Store.State;
 /// </remarks>
 sealed class KeyIndex
 {
-    /// <summary>The hand passes a leaf for so many changes: half of the recent ones that a leaf has room for.</summary>
-    const int ChangesOfLeaf = 4;
+    /// <summary>The hand passes a leaf for so many changes. A slower one copies less, but lets more small objects grow
+    /// old between its rounds.</summary>
+    const int ChangesOfLeaf = 2;
+
+    /// <summary>A larger leaf takes a change for so many of its bytes.</summary>
+    const int BytesOfChange = 2 << 10;
+
+    /// <summary>The hand copies no more in one epoch. The newest view keeps the old slabs meanwhile: one command with a
+    /// million changes would else have the whole index twice in memory.</summary>
+    const long BytesOfEpoch = 4 << 20;
 
     /// <summary>A slab takes so many bytes for each key of the index, until it has its full size.</summary>
     const long SlabBytesOfKey = 4;
 
     readonly KeySlabs slabs = new();
+
+    /// <summary>For leaves that cannot wait for the hand. Among those that it has packed they would keep slabs from
+    /// becoming free in their order.</summary>
+    readonly KeySlabs earlySlabs = new();
     long epoch = 1;
 
     /// <summary>The hand goes on at the leaves around this key.</summary>
     byte[] hand = [];
     int changesUntilHand = ChangesOfLeaf;
 
+    /// <summary>Without a bound at the start, when there is no view yet.</summary>
+    long roomOfEpoch = long.MaxValue;
+
     public IndexNode Root { get; private set; } = new LeafNode(1);
 
     public IndexNode Freeze()
     {
         epoch++;
+        roomOfEpoch = BytesOfEpoch;
         return Root;
     }
 
@@ -71,9 +87,9 @@ sealed class KeyIndex
 
     void Changed()
     {
-        if (--changesUntilHand > 0)
+        if (roomOfEpoch <= 0 || --changesUntilHand > 0)
             return;
-        slabs.SlabBytes = (int)Math.Min(Root.Entries * SlabBytesOfKey, KeySlabs.SlabBytesMax);
+        slabs.SlabBytes = earlySlabs.SlabBytes = (int)Math.Min(Root.Entries * SlabBytesOfKey, KeySlabs.SlabBytesMax);
         var from = hand;
         hand = [];
         Root = Repack(Root, from);
@@ -85,16 +101,21 @@ sealed class KeyIndex
     {
         if (node is LeafNode leaf)
         {
-            changesUntilHand += ChangesOfLeaf;
-            // Such a leaf has an array of its own, which is dear to copy.
-            if (leaf.Bytes > IndexNode.BytesMax && !leaf.HasRecent)
+            // A leaf with very long keys is dear to copy, and keeps no slab once it has an array of its own.
+            var stays = leaf.Bytes > IndexNode.BytesMax && leaf.Packed.Memory.Length == leaf.Packed.Bytes.Length;
+            changesUntilHand += Math.Max(ChangesOfLeaf, stays ? 0 : leaf.Bytes / BytesOfChange);
+            if (stays)
                 return leaf;
+            roomOfEpoch -= leaf.Bytes;
             leaf = (LeafNode)leaf.Editable(epoch);
-            leaf.Repack(leaf.Bytes > IndexNode.BytesMax ? null : slabs);
+            leaf.Repack(slabs);
             return leaf;
         }
         var inner = (InnerNode)node.Editable(epoch);
-        var (first, count) = inner.Children[0] is LeafNode ? (0, inner.Count) : (inner.ChildSlot(key), 1);
+        var isLowest = inner.Children[0] is LeafNode;
+        var (first, count) = isLowest ? (0, inner.Count) : (inner.ChildSlot(key), 1);
+        if (isLowest)
+            inner.RenewSeparators();
         if (first + count < inner.Count)
             hand = inner.SeparatorAt(first + count);
         foreach (ref var child in inner.Children.Slice(first, count))
@@ -107,7 +128,7 @@ sealed class KeyIndex
             ? SetInLeaf((LeafNode)leaf.Editable(epoch), key, change, older, out right)
             : SetInInner((InnerNode)node.Editable(epoch), key, change, older, out right);
 
-    static LeafNode SetInLeaf(
+    LeafNode SetInLeaf(
         LeafNode leaf,
         ReadOnlySpan<byte> key,
         in KeyChange change,
@@ -122,10 +143,12 @@ sealed class KeyIndex
         {
             // Keys that come in order leave full leaves behind; others split in the middle.
             var at = slot == leaf.Count ? leaf.Count - 1 : leaf.Count / 2;
-            right = leaf.SplitAt(at);
+            right = leaf.SplitAt(at, earlySlabs);
             if (slot > at || (found && slot == at))
                 (target, slot) = ((LeafNode)right, slot - at);
         }
+        if (!target.HasRoomForRecent)
+            target.Repack(earlySlabs);
         if (found)
             target.Replace(slot, key, change, older);
         else

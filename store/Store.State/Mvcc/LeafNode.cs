@@ -23,9 +23,9 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
     SlotSet recentSlots;
     SlotSet insertedSlots;
 
-    /// <summary>The older rows of the keys that have some, in their order. Copies of the node share the array: most
+    /// <summary>The older rows of the keys that have many, in their order. Copies of the node share the array: most
     /// changes leave it as it is, and append to the older rows of their key.</summary>
-    OlderRow[][] older = [];
+    byte[][] older = [];
     SlotSet olderSlots;
 
     public override byte[] FirstKey => At(0).Key;
@@ -36,37 +36,31 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
 
     public bool IsLarge => Count > 1 && Bytes > BytesMax;
 
-    public bool HasRecent => !recentSlots.IsEmpty;
+    public bool HasRoomForRecent => recentSlots.Count < RecentMax;
 
     public PackedKeys Packed => packed;
 
     /// <summary>All keys in one part.</summary>
     public PackedKeys Keys => recentSlots.IsEmpty ? packed : Pack(slabs: null);
 
-    /// <summary>The older rows of all keys, one after the other. How many each has stands in its record.</summary>
+    /// <summary>The older rows that do not stand in the records, one after the other.</summary>
     public void WriteOlder(List<byte> to)
     {
         for (var n = 0; n < older.Length; n++)
-        {
-            var rows = At(olderSlots.SlotOf(n)).Older;
-            for (var i = 0; i < rows.Count; i++)
-                rows[i].Write(to);
-        }
+            to.AddRange(At(olderSlots.SlotOf(n)).Older.Bytes);
     }
 
     /// <param name="olderRows">As <see cref="WriteOlder"/> wrote them.</param>
     public static LeafNode Of(PackedKeys keys, ReadOnlySpan<byte> olderRows)
     {
         var leaf = new LeafNode(epoch: 0) { packed = keys, Count = keys.Count };
-        List<OlderRow[]> older = [];
+        List<byte[]> older = [];
         for (var slot = 0; slot < leaf.Count && !olderRows.IsEmpty; slot++)
         {
-            if (keys.At(slot).Older.Count is not (> 0 and var count))
+            if (keys.At(slot).Older.Count is not (> OlderRows.InRecordMax and var count))
                 continue;
-            var rows = new OlderRow[count];
-            for (var i = 0; i < count; i++, olderRows = olderRows[OlderRow.Bytes..])
-                rows[i] = OlderRow.Read(olderRows);
-            older.Add(rows);
+            older.Add(olderRows[..(count * OlderRow.Bytes)].ToArray());
+            olderRows = olderRows[(count * OlderRow.Bytes)..];
             leaf.olderSlots = leaf.olderSlots.With(slot);
         }
         leaf.older = [.. older];
@@ -86,14 +80,14 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
         return found ? next : packed.LowerBound(key, out found) + insertedSlots.CountBelow(next);
     }
 
+    /// <summary>Like <see cref="Replace"/>, only where there is room for a recent change.</summary>
     public void Insert(int slot, ReadOnlySpan<byte> key, in KeyChange change, OlderRows rows)
     {
-        MakeRoomForRecent();
-        recent = recent.With(recentSlots.CountBelow(slot), replaced: 0, key, change, rows.Count);
+        recent = Recent.With(recentSlots.CountBelow(slot), replaced: 0, key, change, rows);
         recentSlots = recentSlots.Opened(slot).With(slot);
         insertedSlots = insertedSlots.Opened(slot).With(slot);
         olderSlots = olderSlots.Opened(slot);
-        SetOlder(slot, rows.Shared);
+        SetOlder(slot, rows.OwnArray);
         Count++;
         Entries++;
         Live += change.Tombstone ? 0 : 1;
@@ -103,12 +97,10 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
     public void Replace(int slot, ReadOnlySpan<byte> key, in KeyChange change, OlderRows rows)
     {
         Live += (change.Tombstone ? 0 : 1) - (IsTombstone(slot) ? 0 : 1);
-        var isRecent = recentSlots.Has(slot);
-        if (!isRecent)
-            MakeRoomForRecent();
-        recent = recent.With(recentSlots.CountBelow(slot), replaced: isRecent ? 1 : 0, key, change, rows.Count);
+        var replaced = recentSlots.Has(slot) ? 1 : 0;
+        recent = Recent.With(recentSlots.CountBelow(slot), replaced, key, change, rows);
         recentSlots = recentSlots.With(slot);
-        SetOlder(slot, rows.Shared);
+        SetOlder(slot, rows.OwnArray);
         MaxMod = Math.Max(MaxMod, change.Id.Main.Value);
     }
 
@@ -123,8 +115,8 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
         Entries--;
     }
 
-    /// <summary>Moves all keys into the slabs, as one part; without slabs into an array of their own.</summary>
-    public void Repack(KeySlabs? slabs) => Become(Pack(slabs));
+    /// <summary>Moves all keys into the slabs, as one part.</summary>
+    public void Repack(KeySlabs slabs) => Become(Pack(slabs));
 
     public override IndexNode Editable(long epoch) =>
         Epoch == epoch
@@ -143,17 +135,18 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
                 MaxMod = MaxMod,
             };
 
-    public override IndexNode SplitAt(int slot)
+    /// <summary>Moves the upper part, from the slot on, to a new leaf.</summary>
+    public LeafNode SplitAt(int slot, KeySlabs slabs)
     {
         var (keys, olderLeft) = (Keys, olderSlots.CountBelow(slot));
         var right = new LeafNode(Epoch)
         {
-            packed = keys.Slice(slot, Count),
+            packed = keys.Slice(slot, Count, slabs),
             older = older[olderLeft..],
             olderSlots = olderSlots.From(slot),
             Count = Count - slot,
         };
-        Become(keys.Slice(0, slot));
+        Become(keys.Slice(0, slot, slabs));
         (older, olderSlots, Count) = (older[..olderLeft], olderSlots.Below(slot), slot);
         Summed(this, right);
         return right;
@@ -193,14 +186,9 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
 
     bool IsTombstone(int slot) => PartOf(slot, out var there).IsTombstone(there);
 
-    void MakeRoomForRecent()
-    {
-        if (recentSlots.Count == RecentMax)
-            Become(Keys);
-        // With the same beginning both parts are put together by whole runs, not key by key.
-        if (recentSlots.IsEmpty)
-            recent = PackedKeys.Pack([], packed.Prefix);
-    }
+    /// <summary>It begins with the prefix of the other part: then both are put together by whole runs, not key by
+    /// key.</summary>
+    PackedKeys Recent => recentSlots.IsEmpty ? PackedKeys.Pack([], packed.Prefix) : recent;
 
     void Become(PackedKeys keys) =>
         (packed, recent, recentSlots, insertedSlots) = (keys, PackedKeys.Empty, default, default);
@@ -221,9 +209,9 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
         return PackedKeys.Pack(runs[..count], recentSlots.IsEmpty ? packed.Prefix : recent.Prefix, slabs);
     }
 
-    OlderRow[]? OlderAt(int slot) => olderSlots.Has(slot) ? older[olderSlots.CountBelow(slot)] : null;
+    byte[]? OlderAt(int slot) => olderSlots.Has(slot) ? older[olderSlots.CountBelow(slot)] : null;
 
-    void SetOlder(int slot, OlderRow[]? rows)
+    void SetOlder(int slot, byte[]? rows)
     {
         if (OlderAt(slot) == rows)
             return;

@@ -119,7 +119,7 @@ sealed class MvccStore
     public void Written()
     {
         rows.Clear();
-        published.Tail.Add(CollectionsMarshal.AsSpan(changes));
+        published.Tail.Add(CollectionsMarshal.AsSpan(changes), Cache.TakenBytes);
         if (changes.Count > ChangesKeptMax)
             changes = [];
         changes.Clear();

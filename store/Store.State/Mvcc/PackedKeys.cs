@@ -14,15 +14,16 @@ namespace Store.State;
 /// then        where the record of each key begins, 4 bytes each
 /// then        the common beginning
 /// then        the records: varint length and bytes of the key's rest; flags; varints: main revision, main - create
-///             revision, version, length of the value, and as the flags say sub, lease and number of older rows
+///             revision, version, length of the value, and as the flags say sub, lease and number of older rows;
+///             the older rows if they are few (<see cref="OlderRows"/>)
 /// </remarks>
 readonly struct PackedKeys(byte[] memory, int start, int length)
 {
     const int HeaderBytes = 8;
     const int PlaceBytes = 4;
 
-    /// <summary>Five varints of 64 bits, three of 32 bits, and the flags.</summary>
-    const int NumbersBytesMax = 5 * 10 + 3 * 5 + 1;
+    /// <summary>Five varints of 64 bits, three of 32 bits, the flags, and older rows.</summary>
+    const int NumbersBytesMax = 5 * 10 + 3 * 5 + 1 + OlderRows.InRecordMax * OlderRow.Bytes;
 
     [Flags]
     enum Has : byte
@@ -84,8 +85,8 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
 
     public byte[] KeyAt(int slot) => [.. Prefix, .. RestAt(slot, out _)];
 
-    /// <param name="older">The older rows of this key; not looked at here.</param>
-    public KeyEntry At(int slot, OlderRow[]? older = null)
+    /// <param name="older">The array of its older rows, if it has one; not looked at here.</param>
+    public KeyEntry At(int slot, byte[]? older = null)
     {
         var rest = RestAt(slot, out var at);
         var has = (Has)memory[start + at++];
@@ -101,22 +102,23 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
         {
             KeyBytes = PrefixBytes + rest.Length,
             Change = new(new(new(main), sub), tombstone ? 0 : create, version, lease, valueBytes, tombstone),
-            Older = olderCount == 0 ? default : new(older, olderCount),
+            Older =
+                olderCount > OlderRows.InRecordMax ? new(older, 0, olderCount) : new(memory, start + at, olderCount),
         };
     }
 
     /// <summary>With the key in place of those in the slots, or before the slot when there are none.</summary>
     /// <param name="replaced">0 or 1.</param>
-    public PackedKeys With(int slot, int replaced, ReadOnlySpan<byte> key, in KeyChange change, int olderCount)
+    public PackedKeys With(int slot, int replaced, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
     {
         if (!key.StartsWith(Prefix))
         {
             var common = Prefix[..Prefix.CommonPrefixLength(key)];
-            return Pack([new(this, 0, Count)], common).With(slot, replaced, key, change, olderCount);
+            return Pack([new(this, 0, Count)], common).With(slot, replaced, key, change, older);
         }
         var rest = key[PrefixBytes..];
         Span<byte> numbers = stackalloc byte[NumbersBytesMax];
-        numbers = numbers[..Write(numbers, change, olderCount)];
+        numbers = numbers[..Write(numbers, change, older)];
         var recordBytes = Varint.Size((ulong)rest.Length) + rest.Length + numbers.Length;
         var spliced = Splice(slot, replaced, recordBytes, out var record);
         Varint.Write(ref record, (ulong)rest.Length);
@@ -128,8 +130,8 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
     public PackedKeys Without(int slot) => Splice(slot, removed: 1, addedBytes: -1, out _);
 
     /// <summary>The keys of the slots from one up to another, which is not among them.</summary>
-    public PackedKeys Slice(int from, int to) =>
-        from == to ? Empty : Pack([new(this, from, to)], CommonOf(KeyAt(from), KeyAt(to - 1)));
+    public PackedKeys Slice(int from, int to, KeySlabs slabs) =>
+        from == to ? Empty : Pack([new(this, from, to)], CommonOf(KeyAt(from), KeyAt(to - 1)), slabs);
 
     public PackedKeys Followed(PackedKeys by)
     {
@@ -267,7 +269,7 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
         return ((Has)memory[start + numbers]).HasFlag(Has.Tombstone);
     }
 
-    static int Write(Span<byte> buffer, in KeyChange change, int olderCount)
+    static int Write(Span<byte> buffer, in KeyChange change, OlderRows older)
     {
         var left = buffer[1..];
         var has = change.Tombstone ? Has.Tombstone : Has.None;
@@ -285,10 +287,15 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
             has |= Has.Lease;
             Varint.Write(ref left, (ulong)change.Lease);
         }
-        if (olderCount != 0)
+        if (older.Count != 0)
         {
             has |= Has.Older;
-            Varint.Write(ref left, (ulong)olderCount);
+            Varint.Write(ref left, (ulong)older.Count);
+        }
+        if (older.OwnArray is null)
+        {
+            older.Bytes.CopyTo(left);
+            left = left[older.Bytes.Length..];
         }
         buffer[0] = (byte)has;
         return buffer.Length - left.Length;

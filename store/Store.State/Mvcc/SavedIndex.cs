@@ -10,8 +10,8 @@ namespace Store.State;
 /// </summary>
 /// <remarks>
 /// The first piece: format, revision, number of leaves, 8 bytes each. The others hold whole leaves, and are their slabs
-/// after a start. A leaf: the lengths of its two parts, 4 bytes each; its packed keys as they are; the older rows of
-/// all of them, 12 bytes each.
+/// after a start. A leaf: the lengths of its two parts, 4 bytes each; its packed keys as they are; the older rows that
+/// do not stand in those.
 /// <para>
 /// It is of use only while all rows behind its revision are there. What was deleted since then stands in tombstones,
 /// and compaction removes them.

@@ -63,6 +63,9 @@ sealed class ValueCache
     /// <summary>Of all slabs.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>Of all slabs that there have been.</summary>
+    public long TakenBytes { get; private set; }
+
     /// <summary>Of the rows in them that have not been replaced.</summary>
     long Live { get; set; }
 
@@ -99,7 +102,8 @@ sealed class ValueCache
         if (row.Slab is not { } slab)
             return;
         Enter(slab, row.Offset);
-        for (var turn = 1; Bytes > Allowed && slabs.Count > 1; turn++)
+        // Dead space within the budget can wait for the next writes: after a large deletion all slabs are dead.
+        for (var turn = 1; slabs.Count > 1 && Bytes > (turn <= TurnsMax ? Allowed : bytesMax); turn++)
             Turn(slab, mayMove: turn < TurnsMax);
     }
 
@@ -164,6 +168,7 @@ sealed class ValueCache
         slots[slab.Start.Slot] = slab;
         slabs.AddLast(slab);
         Bytes += capacity;
+        TakenBytes += capacity;
         return slab;
     }
 
@@ -226,5 +231,5 @@ sealed class ValueCache
     }
 }
 
-/// <param name="Slab">Null for a row that is larger than the whole cache.</param>
+/// <param name="Slab">Null for a row that would not fit into the empty cache.</param>
 readonly record struct ReservedRow(Memory<byte> Bytes, RowSlab? Slab, int Offset);

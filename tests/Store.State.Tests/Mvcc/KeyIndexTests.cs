@@ -17,25 +17,34 @@ public sealed class KeyIndexTests
     {
         var random = new Random(seed);
         var index = new KeyIndex();
-        var model = new SortedDictionary<byte[], (KeyChange Change, int Older)>(Order);
+        var model = new SortedDictionary<byte[], (KeyChange Change, string Older)>(Order);
         for (var step = 1; step <= 20_000; step++)
         {
-            var key = Key(random);
-            if (random.Next(3) == 0)
+            // Some keys get long histories.
+            var isHot = random.Next(5) == 0;
+            var key = isHot ? Bytes($"/registry/{(char)('a' + random.Next(26))}") : Key(random);
+            if (random.Next(isHot ? 30 : 3) == 0)
             {
                 index.Remove(key);
                 model.Remove(key);
                 continue;
             }
             var older =
-                index.Find(key) is { } old && random.Next(4) > 0 ? old.Older.With(new(old.Id, old.Tombstone)) : default;
+                index.Find(key) is { } old && random.Next(20) > 0
+                    ? old.Older.With(new(old.Id, old.Tombstone))
+                    : default;
             var change = Change(random, step);
             index.Set(key, change, older);
-            model[key] = (change, older.Count);
+            model[key] = (change, Convert.ToHexString(older.Bytes));
             if (random.Next(50) == 0)
                 index.Freeze();
-            if (step % 1000 == 0)
-                AssertSame(model, index);
+            if (step % 1000 != 0)
+                continue;
+            AssertSame(model, index);
+            var pieces = SavedIndex.Of(index.Freeze(), step).Select(piece => piece.ToArray());
+            var read = new KeyIndex();
+            read.Load(SavedIndex.Read(pieces, (0, step))!.Value.Leaves);
+            AssertSame(model, read);
         }
         AssertSame(model, index);
     }
@@ -74,6 +83,19 @@ public sealed class KeyIndexTests
                     index.Set(Bytes($"{n:D3}"), change, default);
             }
         }
+    }
+
+    [Fact]
+    public void One_command_with_very_many_changes_does_not_copy_the_keys_that_it_leaves_alone()
+    {
+        var index = new KeyIndex();
+        var change = new KeyChange(new(new(2), 0), 2, 1, 0, 5, Tombstone: false);
+        for (var n = 0; n < 40_000; n++)
+            index.Set([.. Bytes($"{n:D5}"), .. new byte[400]], change, default);
+        var before = SavedIndex.Leaves(index.Freeze()).ToHashSet();
+        for (var n = 0; n < 20_000; n++)
+            index.Set("hot"u8, change, default);
+        Assert.InRange(SavedIndex.Leaves(index.Root).Count(before.Contains), before.Count / 2, before.Count);
     }
 
     /// <summary>A start makes the index and little else, so what it allocates is what the index takes.</summary>
@@ -122,12 +144,12 @@ public sealed class KeyIndexTests
         Assert.InRange(arrays.Sum(array => array.Length), live, live * 3 / 2);
     }
 
-    static void AssertSame(SortedDictionary<byte[], (KeyChange Change, int Older)> model, KeyIndex index)
+    static void AssertSame(SortedDictionary<byte[], (KeyChange Change, string Older)> model, KeyIndex index)
     {
         var all = new All([]);
         IndexReader.Walk(index.Root, new([], [0]), 0, descending: false, ref all);
         Assert.Equal(model.Keys, all.Found.Select(entry => entry.Key));
-        Assert.Equal(model.Values, all.Found.Select(entry => (entry.Change, entry.Older.Count)));
+        Assert.Equal(model.Values, all.Found.Select(entry => (entry.Change, Convert.ToHexString(entry.Older.Bytes))));
         Assert.Equal(model.Values.Count(value => !value.Change.Tombstone), index.Root.Live);
         Assert.Equal(model.Count, index.Root.Entries);
         var (from, to) = (Bytes("/registry/b"), Bytes("/registry/pods/c"));

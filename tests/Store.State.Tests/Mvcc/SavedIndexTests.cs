@@ -30,7 +30,7 @@ public sealed class SavedIndexTests
                     random.NextInt64(Math.Max(1, machine.State.View.Compacted.Value), machine.State.View.Revision.Value)
                 );
             for (var steps = random.Next(8); steps > 0; steps--)
-                machine.State.CompactSome(50);
+                machine.State.CompactSome(50, random.Next(2) == 0 ? null : new(random.Next(200 * (round + 1))));
             AssertSameWithout(machine);
         }
     }

@@ -43,6 +43,35 @@ public sealed class ValueCacheTests
         Assert.Null(cache.Find(new(new(2), 0)));
     }
 
+    [Fact]
+    public void The_first_write_after_a_large_deletion_lets_only_a_few_slabs_go()
+    {
+        var (cache, row) = (new ValueCache(16 << 20), new byte[1_000]);
+        for (var n = 1; n <= 15_000; n++)
+            cache.AddCopy(new(new(n), 0), row);
+        for (var n = 1; n <= 15_000; n++)
+            cache.Supersede(new(new(n), 0));
+        var before = cache.Bytes;
+        cache.AddCopy(new(new(20_000), 0), row);
+        Assert.InRange(before - cache.Bytes, 1, 1 << 20);
+    }
+
+    /// <summary>Each small event would keep a slab of its own, long after the cache has let it go.</summary>
+    [Fact]
+    public void Events_leave_the_memory_when_reads_have_turned_the_cache_over()
+    {
+        var machine = new Machine(new() { ValueCacheBytes = 100_000, EventTailBytes = 20_000 });
+        for (var n = 0; n < 200; n++)
+            machine.Put($"large{n}", new string('v', 2_000));
+        var first = machine.Put("small").Revision;
+        for (var round = 0; round < 3; round++)
+        {
+            machine.Range("large", "largf");
+            machine.Put("small");
+        }
+        Assert.False(machine.View.Events.InMemory(first));
+    }
+
     /// <summary>The garbage collector would walk them at each of its full runs, and move each new one twice.</summary>
     [Fact]
     public void No_object_stands_for_a_row()
