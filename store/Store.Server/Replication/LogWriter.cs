@@ -13,7 +13,8 @@ sealed class LogWriter : IDisposable
     readonly WriteAheadLog log;
     readonly Action<ulong> persisted;
     readonly Action<Exception> failed;
-    readonly object gate = new();
+    readonly Lock gate = new();
+    readonly Doorbell bell = new();
     readonly Thread thread;
     List<PersistRequest> queued = [];
     List<PersistRequest> writing = [];
@@ -33,20 +34,15 @@ sealed class LogWriter : IDisposable
     public void Persist(PersistRequest request)
     {
         lock (gate)
-        {
             queued.Add(request);
-            if (queued.Count == 1)
-                Monitor.Pulse(gate);
-        }
+        bell.Ring();
     }
 
     public void Cut(LogIndex upTo)
     {
         lock (gate)
-        {
             cutTo = upTo;
-            Monitor.Pulse(gate);
-        }
+        bell.Ring();
     }
 
     void Run()
@@ -70,14 +66,19 @@ sealed class LogWriter : IDisposable
     /// <summary>Waits for work; nothing at all means stop, which comes after everything queued was written.</summary>
     (List<PersistRequest> Requests, LogIndex? Cut) Take()
     {
-        lock (gate)
+        while (true)
         {
-            while (queued.Count == 0 && cutTo is null && !stopping)
-                Monitor.Wait(gate);
-            (queued, writing) = (writing, queued);
-            var cut = cutTo;
-            cutTo = null;
-            return (writing, cut);
+            lock (gate)
+            {
+                if (queued.Count > 0 || cutTo is not null || stopping)
+                {
+                    (queued, writing) = (writing, queued);
+                    var cut = cutTo;
+                    cutTo = null;
+                    return (writing, cut);
+                }
+            }
+            bell.Wait(TimeSpan.FromDays(1));
         }
     }
 
@@ -93,10 +94,8 @@ sealed class LogWriter : IDisposable
     public void Dispose()
     {
         lock (gate)
-        {
             stopping = true;
-            Monitor.Pulse(gate);
-        }
+        bell.Ring();
         if (thread.IsAlive)
             thread.Join();
     }

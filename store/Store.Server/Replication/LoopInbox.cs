@@ -11,10 +11,13 @@ namespace Store.Server;
 /// <param name="requestBytesMax">Of all proposals together. The last one may go beyond it.</param>
 sealed class LoopInbox(int requestsMax, long requestBytesMax)
 {
-    readonly object gate = new();
+    readonly Lock gate = new();
+    readonly Doorbell bell = new();
     Batch filling = new();
     Batch spare = new();
-    bool waiting;
+
+    /// <summary>1 while the loop sleeps, or is about to.</summary>
+    int waiting;
     bool readsHeld;
     bool stopped;
 
@@ -27,26 +30,27 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
                 return false;
             filling.Proposals.Add((requestId, command, answer));
             filling.ProposalBytes += command.Length;
-            Wake();
-            return true;
         }
+        Wake();
+        return true;
     }
 
     /// <summary>Joins the reads that the next turn asks for together.</summary>
     public Task<StoreError> Read()
     {
+        Task<StoreError> read;
         lock (gate)
         {
             if (stopped)
                 return Task.FromResult(StoreError.Stopped);
-            if (filling.Read is null)
-            {
-                filling.Read = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                if (!readsHeld)
-                    Wake();
-            }
-            return filling.Read.Task;
+            if (filling.Read is not null)
+                return filling.Read.Task;
+            read = (filling.Read = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            if (readsHeld)
+                return read;
         }
+        Wake();
+        return read;
     }
 
     public void Renew(LeaseId id, TaskCompletionSource<LeaseRenewal> answer)
@@ -54,31 +58,25 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
         lock (gate)
         {
             if (stopped)
-            {
                 answer.SetResult(new(StoreError.Stopped, 0));
-                return;
-            }
-            filling.Renewals.Add((id, answer));
-            Wake();
+            else
+                filling.Renewals.Add((id, answer));
         }
+        Wake();
     }
 
     public void Receive(IReadOnlyList<Message> messages)
     {
         lock (gate)
-        {
             filling.Messages.AddRange(messages);
-            Wake();
-        }
+        Wake();
     }
 
     public void Persisted(LogSync sync)
     {
         lock (gate)
-        {
             filling.Syncs.Add(sync);
-            Wake();
-        }
+        Wake();
     }
 
     /// <summary>Runs on the loop's thread. Whatever must not get lost when the loop has ended checks the
@@ -90,9 +88,9 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
             if (stopped)
                 return false;
             filling.Actions.Add(action);
-            Wake();
-            return true;
         }
+        Wake();
+        return true;
     }
 
     /// <summary>Everything that has arrived, waiting for something up to the time given. The batch is good until the
@@ -101,18 +99,19 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
     /// <param name="holdsReads">A read alone is no reason to end the wait: it comes along with whatever does.</param>
     public Batch Take(TimeSpan wait, bool holdsReads)
     {
+        spare.Clear();
         lock (gate)
         {
             readsHeld = holdsReads;
-            if ((holdsReads ? filling.IsEmptyButForReads : filling.IsEmpty) && wait > TimeSpan.Zero)
-            {
-                waiting = true;
-                Monitor.Wait(gate, wait);
-                waiting = false;
-            }
-            spare.Clear();
-            (filling, spare) = (spare, filling);
-            return spare;
+            if (!(holdsReads ? filling.IsEmptyButForReads : filling.IsEmpty) || wait <= TimeSpan.Zero)
+                return Swap();
+            waiting = 1;
+        }
+        bell.Wait(wait);
+        lock (gate)
+        {
+            waiting = 0;
+            return Swap();
         }
     }
 
@@ -126,12 +125,16 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
         }
     }
 
+    Batch Swap()
+    {
+        (filling, spare) = (spare, filling);
+        return spare;
+    }
+
     void Wake()
     {
-        if (!waiting)
-            return;
-        waiting = false;
-        Monitor.Pulse(gate);
+        if (Interlocked.Exchange(ref waiting, 0) == 1)
+            bell.Ring();
     }
 
     internal sealed class Batch

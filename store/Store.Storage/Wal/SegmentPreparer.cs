@@ -10,6 +10,7 @@ namespace Store.Storage;
 sealed class SegmentPreparer(string folder) : IDisposable
 {
     const int StepBytes = 1 << 20;
+    const int CallBytes = 64 << 10;
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     readonly ManualResetEventSlim hurry = new();
@@ -83,11 +84,13 @@ sealed class SegmentPreparer(string folder) : IDisposable
             );
             try
             {
-                var zeros = new byte[Math.Min(StepBytes, segmentBytes)];
+                // The kernel keeps a file in pieces as large as the calls that wrote them, and goes through a whole
+                // piece at each later write and sync.
+                var zeros = new byte[Math.Min(CallBytes, segmentBytes)];
                 for (long at = 0; at < segmentBytes; at += zeros.Length)
                 {
                     stopping.Token.ThrowIfCancellationRequested();
-                    if (at > 0 && pause())
+                    if (at > 0 && at % StepBytes == 0 && pause())
                         Disk.DataSync(file, DraftPath);
                     RandomAccess.Write(file, zeros.AsSpan(0, (int)Math.Min(zeros.Length, segmentBytes - at)), at);
                 }

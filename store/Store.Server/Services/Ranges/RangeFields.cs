@@ -24,9 +24,6 @@ static class RangeFields
 
     public const int TailBytesMax = 3 + VarintBytesMax;
 
-    /// <summary>What a row takes beside its own bytes, at most.</summary>
-    public const int RowOverheadMax = 1 + VarintBytesMax;
-
     public static int HeaderBytes(MemberIdentity identity, Revision revision, RaftStatus raft) =>
         2 + HeaderContentBytes(identity, revision, raft);
 

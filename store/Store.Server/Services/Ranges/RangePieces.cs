@@ -8,6 +8,9 @@ sealed class RangePieces(PipeWriter writer, Patience patience, int pieceBytes = 
 {
     public const int FlushBytes = 256 * 1024;
 
+    /// <summary>A frame of HTTP/2.</summary>
+    const int SpanBytes = 16 << 10;
+
     int unflushed;
 
     /// <summary>False when the client is gone.</summary>
@@ -16,11 +19,10 @@ sealed class RangePieces(PipeWriter writer, Patience patience, int pieceBytes = 
         CancellationToken cancellationToken
     )
     {
-        for (var i = 0; i < rows.Count; i++)
+        for (var next = 0; next < rows.Count; )
         {
-            var row = rows[i];
-            writer.Advance(RangeFields.WriteRow(writer.GetSpan(row.Length + RangeFields.RowOverheadMax), row.Span));
-            if ((unflushed += row.Length) < pieceBytes)
+            next = WriteSome(rows, next);
+            if (unflushed < pieceBytes)
                 continue;
             unflushed = 0;
             if (!await patience.FlushAsync(writer, cancellationToken))
@@ -28,5 +30,21 @@ sealed class RangePieces(PipeWriter writer, Patience patience, int pieceBytes = 
         }
 
         return true;
+    }
+
+    /// <summary>One row at least, into one span of the pipe: to ask for a span takes longer than to copy a
+    /// row.</summary>
+    /// <returns>The first that is left.</returns>
+    int WriteSome(IReadOnlyList<ReadOnlyMemory<byte>> rows, int first)
+    {
+        var (end, bytes) = (first + 1, RangeFields.RowBytes(rows[first].Length));
+        while (end < rows.Count && bytes + RangeFields.RowBytes(rows[end].Length) <= SpanBytes)
+            bytes += RangeFields.RowBytes(rows[end++].Length);
+        var span = writer.GetSpan(bytes);
+        for (var i = first; i < end; i++)
+            span = span[RangeFields.WriteRow(span, rows[i].Span)..];
+        writer.Advance(bytes);
+        unflushed += bytes;
+        return end;
     }
 }
