@@ -243,29 +243,37 @@ sealed class SimMember(World world, NodeId id)
                 Replica.ReportSnapshotMade(to, made);
             return;
         }
-        Later(world.Random.Next(1_000, 50_000), () =>
+        Later(world.Random.Next(1_000, 50_000), () => SendRound(to));
+    }
+
+    /// <summary>A large state goes in rounds. During all but the last the log is let go.</summary>
+    void SendRound(NodeId to)
+    {
+        var state = Replica.State;
+        var index = world.Options.Bug == Bug.SnapshotTooOld ? state.Applied + 1 : state.Applied;
+        var message = new Message.InstallSnapshot(
+            id,
+            to,
+            Replica.Status.Term,
+            new(index, state.AppliedTerm, state.Config)
+        );
+        var content = Replica.IsLeader && world.Random.Next(3) == 0 ? null : Disk.Engine.Fork();
+        madeSnapshots[to] = index;
+        Do(() => Replica.ReportSnapshotMade(to, index));
+        if (content is null)
         {
-            var state = Replica.State;
-            var content = Disk.Engine.Fork();
-            var index = world.Options.Bug == Bug.SnapshotTooOld ? state.Applied + 1 : state.Applied;
-            var message = new Message.InstallSnapshot(
-                id,
-                to,
-                Replica.Status.Term,
-                new(index, state.AppliedTerm, state.Config)
-            );
-            world.SnapshotsSent++;
-            madeSnapshots[to] = index;
-            Do(() => Replica.ReportSnapshotMade(to, index));
-            world.Network.SendSnapshot(message, content, delivered => Do(() =>
-                {
-                    takingSnapshots.Remove(to, out var wasHeard);
-                    madeSnapshots.Remove(to);
-                    Replica.ReportSnapshot(to, index, delivered);
-                    if (delivered && wasHeard && Replica.Status.Term == message.Term)
-                        CheckKept(to);
-                }));
-        });
+            Later(world.Random.Next(1_000, 200_000), () => SendRound(to));
+            return;
+        }
+        world.SnapshotsSent++;
+        world.Network.SendSnapshot(message, content, delivered => Do(() =>
+            {
+                takingSnapshots.Remove(to, out var wasHeard);
+                madeSnapshots.Remove(to);
+                Replica.ReportSnapshot(to, index, delivered);
+                if (delivered && wasHeard && Replica.Status.Term == message.Term)
+                    CheckKept(to);
+            }));
     }
 
     /// <summary>Whoever has taken a snapshot finds in the log what was written since; else he would need another, and

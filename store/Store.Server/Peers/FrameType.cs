@@ -27,7 +27,7 @@ enum FrameType : byte
     Request = 40,
     Response = 41,
 
-    /// <summary>The sender's term (8).</summary>
+    /// <summary>The sender's term (8): before each round, and as a sign of life between rounds.</summary>
     SnapshotBegin = 50,
 
     /// <summary>One piece as the storage cut it.</summary>

@@ -23,7 +23,7 @@ sealed class SnapshotOutbox(
     /// <summary>A member that takes nothing for so long will not take the rest.</summary>
     static readonly TimeSpan StallMax = TimeSpan.FromSeconds(60);
 
-    /// <summary>After so many bytes the sender keeps its pace, and lets go of log that is not needed any more.</summary>
+    /// <summary>After so many bytes the sender keeps its pace, and lets go of log that nobody needs.</summary>
     const int StepBytes = 1 << 20;
 
     readonly Lock gate = new();
@@ -103,14 +103,13 @@ sealed class SnapshotOutbox(
 
     async Task SendAsync(NodeId to, CancellationToken cancellationToken)
     {
-        var (started, term) = (Stopwatch.GetTimestamp(), loop.Status.Term);
+        var started = Stopwatch.GetTimestamp();
         Log.SnapshotSending(logger, to.ToString(), loop.View.Applied.Value);
         await using var connection = await network.DialAsync(to, PeerChannel.Snapshot, cancellationToken);
         using var frames = new Frames(connection, PeerNetwork.BytesSentTo(to), cancellationToken);
         var sender = new SnapshotSender(lastRoundBytes);
         var rounds = 1;
-        await frames.BeginAsync(term);
-        while (!await SendRoundAsync(to, term, sender, frames))
+        while (!await SendRoundAsync(to, sender, frames))
             rounds++;
         await frames.SendAsync(FrameType.SnapshotPiece, sender.End());
         await frames.SendAsync(FrameType.SnapshotEnd, default);
@@ -120,27 +119,47 @@ sealed class SnapshotOutbox(
     }
 
     /// <returns>True: it was the last one.</returns>
-    async Task<bool> SendRoundAsync(NodeId to, Term term, SnapshotSender sender, Frames frames)
+    async Task<bool> SendRoundAsync(NodeId to, SnapshotSender sender, Frames frames)
     {
-        using var snapshot = create();
+        using var snapshot = await CreateAsync(frames);
         var isLast = sender.IsLastRound(snapshot);
+        // A large last round races against the limit of the log.
+        var hurries = isLast && !sender.IsSmallRound(snapshot);
         KeepLog(to, snapshot.Metadata.Index);
+        await frames.TellAsync(Term.Max(loop.Status.Term, snapshot.Metadata.Term));
         var pace = new SnapshotPace(Written, Environment.ProcessorCount, TimeProvider.System);
         var stepped = sender.SentBytes;
         foreach (var piece in sender.Round(snapshot))
         {
             await frames.SendAsync(FrameType.SnapshotPiece, piece);
-            if (sender.SentBytes - stepped < StepBytes)
+            if (hurries || sender.SentBytes - stepped < StepBytes)
                 continue;
             await Task.Delay(pace.WaitAfter(sender.SentBytes - stepped), frames.Stalled);
             stepped = sender.SentBytes;
             if (!isLast)
                 KeepLog(to, loop.View.Applied);
         }
-        if (!isLast && await loop.AskAsync(now => now.IsLeader && now.Status.Term == term && !now.IsStateInDoubt))
+        if (!isLast && await loop.AskAsync(static replica => replica.IsLeader && !replica.IsStateInDoubt))
             return false;
         KeepLog(to, snapshot.Metadata.Index);
         return true;
+    }
+
+    /// <summary>On a slow disk that takes long. The receiver hears meanwhile that the sender is still there.</summary>
+    async Task<OutgoingSnapshot> CreateAsync(Frames frames)
+    {
+        var creating = Task.Run(create, CancellationToken.None);
+        try
+        {
+            while (await Task.WhenAny(creating, Task.Delay(StallMax / 6, frames.Stalled)) != creating)
+                await frames.TellAsync(loop.Status.Term);
+        }
+        catch
+        {
+            (await creating).Dispose();
+            throw;
+        }
+        return await creating;
     }
 
     (ulong Entries, long Bytes) Written() => (loop.View.Applied.Value, loop.View.TotalPutBytes);
@@ -169,7 +188,7 @@ sealed class SnapshotOutbox(
         /// <summary>Ends when the last frame was sent too long ago.</summary>
         public CancellationToken Stalled => stalled.Token;
 
-        public Task BeginAsync(Term term)
+        public Task TellAsync(Term term)
         {
             var payload = new byte[sizeof(ulong)];
             BinaryPrimitives.WriteUInt64LittleEndian(payload, term.Value);
@@ -178,6 +197,7 @@ sealed class SnapshotOutbox(
 
         public async Task SendAsync(FrameType type, ReadOnlyMemory<byte> payload)
         {
+            Stalled.ThrowIfCancellationRequested();
             frame.Clear();
             frame.BeginFrame(type);
             frame.Write(payload.Span);

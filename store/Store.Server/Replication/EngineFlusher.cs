@@ -16,6 +16,10 @@ sealed class EngineFlusher : IDisposable
     const long BytesMax = 64 << 20;
     static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(30);
 
+    /// <summary>After saving the index it rests so many times as long before it saves one for a compaction: clients may
+    /// compact without pause.</summary>
+    const int RestFactor = 4;
+
     readonly TimeProvider time;
     readonly Action<LogIndex> flushed;
     readonly Action<StorageException> unsaved;
@@ -26,6 +30,7 @@ sealed class EngineFlusher : IDisposable
     LogIndex durable;
     long durableBytes;
     long sinceTimestamp;
+    long restsUntil;
 
     /// <summary>Null while the state of a new engine is being opened.</summary>
     StateView? newest;
@@ -68,17 +73,19 @@ sealed class EngineFlusher : IDisposable
     }
 
     /// <summary>
-    /// False while the rows that compaction has given up are needed by the saved index. A newer one is saved then: ask
-    /// again later. So a large store has a usable index at every moment, for a crash and for a snapshot.
+    /// Up to which revision compaction may delete rows; null: all. The saved index needs those behind it, and a newer
+    /// one is saved when compaction is going to pass it. So a crash and a snapshot find a usable index, unless the
+    /// disk had no room for it.
     /// </summary>
-    public bool AllowsDeleting()
+    public Revision? DeletableUpTo()
     {
         lock (gate)
         {
             if (newest is null || !index.IsOvertaken(newest))
-                return true;
-            Want();
-            return false;
+                return null;
+            if (time.GetTimestamp() >= restsUntil)
+                Want();
+            return index.RevisionFor(newest);
         }
     }
 
@@ -92,9 +99,12 @@ sealed class EngineFlusher : IDisposable
     /// <summary>For a member that stops in order, after <see cref="Dispose"/>: its next start reads few rows.</summary>
     public void SaveForNextStart()
     {
-        if (newest is not { } view || !index.IsWorthSavingAtEnd(view))
-            return;
-        Save(engine, view, flush: true);
+        // A snapshot may still be on its way into use.
+        lock (gate)
+        {
+            if (newest is { } view && index.IsWorthSavingAtEnd(view))
+                Save(engine, view, flush: true);
+        }
     }
 
     void Want()
@@ -148,14 +158,17 @@ sealed class EngineFlusher : IDisposable
             isOld = index.IsWorthSaving(view);
         }
         flushed(view.Applied);
+        var began = time.GetTimestamp();
         if (isOld)
             Save(target, view, flush: false);
         lock (gate)
         {
             if (engine != target)
                 return;
+            isWanted = false;
             // Also after a failure: whoever has no space does not want the next try at once, and needs compaction.
-            (index, isWanted) = (isOld ? IndexAge.SavedAt(view) : index, false);
+            if (isOld && time.GetTimestamp() is var now)
+                (index, restsUntil) = (IndexAge.SavedAt(view), now + RestFactor * (now - began));
         }
     }
 

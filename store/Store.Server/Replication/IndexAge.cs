@@ -10,7 +10,7 @@ readonly record struct IndexAge(Revision Revision, long Rows)
     /// <summary>A start may read so many rows, and one for so many keys: the index of a large store is large, too, and
     /// not saved for each.</summary>
     internal const long RowsToReadMax = 50_000;
-    const long KeysForOneRow = 8;
+    const long KeysForOneRow = 16;
 
     public static IndexAge SavedAt(StateView view) => new(view.Revision, view.RowsIndexed);
 
@@ -22,7 +22,9 @@ readonly record struct IndexAge(Revision Revision, long Rows)
     /// <summary>Compaction is going to make it useless, and the store is too large to start without one.</summary>
     public bool IsOvertaken(StateView view) => IsPassed(view) && IsWorthSaving(view);
 
-    bool IsPassed(StateView view) => Revision < view.Compacted && view.IndexFoundAt < view.Compacted;
+    public Revision RevisionFor(StateView view) => Revision > view.IndexFoundAt ? Revision : view.IndexFoundAt;
+
+    bool IsPassed(StateView view) => RevisionFor(view) < view.Compacted;
 
     /// <summary>By a start: those after the saved index, or one for each key when compaction has passed it.</summary>
     long RowsToRead(StateView view) => Math.Max(view.RowsIndexed - Rows, IsPassed(view) ? view.KeyCount : 0);

@@ -12,26 +12,35 @@ public sealed partial class ReplicaLoop
     /// <summary>What a compaction has given up is deleted. Called on the loop's thread; must return at once.</summary>
     internal Action<Revision, TimeSpan> Compacted { get; set; } = (_, _) => { };
 
-    /// <summary>False: not now. The loop asks again after the next apply or tick.</summary>
-    internal Func<bool> MayDelete { get; set; } = () => true;
+    /// <summary>Null: all. What is behind it waits: the loop asks again after the next apply or tick.</summary>
+    internal Func<Revision?> DeletableUpTo { get; set; } = () => null;
+
+    /// <summary>One step, and more until it has looked at twice as many rows as the turn has written. Else it would
+    /// fall behind for good under a load of large transactions.</summary>
+    void Compact(bool busy, long written)
+    {
+        var (began, enough) = (time.GetTimestamp(), replica.State.CompactionVisits + 2 * written);
+        do
+        {
+            compactionLeft = CompactSome(compactionPace.Rows(busy));
+        } while (compactionLeft && replica.State.CompactionVisits < enough && time.GetElapsedTime(began) < TurnMax);
+    }
 
     bool CompactSome(int rows)
     {
         if (!replica.State.IsCompacting)
             return replica.State.CompactSome(rows);
-        if (!MayDelete())
-            return false;
         var began = time.GetTimestamp();
         compactionSince ??= began;
-        var isLeft = replica.State.CompactSome(rows);
+        var isLeft = replica.State.CompactSome(rows, DeletableUpTo());
         var step = time.GetElapsedTime(began);
         // The last step ends before it has looked at so many rows.
         if (isLeft)
             compactionPace.Took(rows, step);
         StoreMetrics.CompactionPauseMilliseconds.Record(step.TotalMilliseconds);
         StoreMetrics.CompactedKeys.Set(replica.State.CompactedRows);
-        if (isLeft)
-            return true;
+        if (replica.State.IsCompacting)
+            return isLeft;
         var took = time.GetElapsedTime(compactionSince.Value);
         StoreMetrics.CompactionMilliseconds.Record(took.TotalMilliseconds);
         StoreMetrics.LastCompaction.Set(time.GetUtcNow().ToUnixTimeSeconds());

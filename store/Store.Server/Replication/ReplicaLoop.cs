@@ -277,7 +277,7 @@ public sealed partial class ReplicaLoop : IDisposable
         // A leader opens the next round of reads when the one under way is answered: until that message, or the next
         // tick, there is nothing to do for a read.
         var batch = inbox.Take(idle, holdsReads: reads.Count > 0 && replica.IsLeader);
-        var busy = !batch.IsEmpty;
+        var (busy, rowsBefore) = (!batch.IsEmpty, view.RowsIndexed);
         Feed(batch);
         GiveTicks();
         var began = time.GetTimestamp();
@@ -291,7 +291,7 @@ public sealed partial class ReplicaLoop : IDisposable
         if (status.Leader != knownLeader)
             TellLeadership();
         if (compactionLeft && !restoring)
-            compactionLeft = CompactSome(compactionPace.Rows(busy));
+            Compact(busy, written: view.RowsIndexed - rowsBefore);
     }
 
     void Carry()

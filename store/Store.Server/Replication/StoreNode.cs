@@ -179,7 +179,7 @@ public sealed class StoreNode : IAsyncDisposable
             Guard();
         network.ToldRemoved = () => End(Removal);
         Loop.Applied = Follow;
-        Loop.MayDelete = flusher.AllowsDeleting;
+        Loop.DeletableUpTo = flusher.DeletableUpTo;
         // The engine is asked for its size: not on the loop's thread.
         Loop.Compacted = (revision, took) => _ = Task.Run(() => TellCompacted(revision, took), CancellationToken.None);
         Loop.SendSnapshot = id => snapshotOutbox.Send(id, stopping.Token);
@@ -328,7 +328,7 @@ public sealed class StoreNode : IAsyncDisposable
         await former;
         try
         {
-            await Loop.AskAsync(static _ => true);
+            await Loop.AskAsync(static _ => true).WaitAsync(stopping.Token);
             await Task.Delay(options.RequestTimeout, time, stopping.Token);
         }
         catch (OperationCanceledException)

@@ -6,8 +6,8 @@ namespace Store.Storage;
 
 /// <summary>
 /// Cuts the state into pieces for one receiver, in rounds. Each round is a whole checkpoint, but has the content only
-/// of files that the round before did not have. RocksDB never changes a table's file, so each round is about what was
-/// written during the one before. The log has to be kept for the last round alone, however large the state is.
+/// of files that the round before did not have. RocksDB never changes a table's file, so a round has what was written
+/// during the one before, and what RocksDB has compacted meanwhile. The log has to be kept for the last round alone.
 /// </summary>
 /// <remarks>Each piece is to be sent as a message of its own, and given to <see cref="SnapshotStore.ReceiveAsync"/> on
 /// the other side as it is. Its memory is used again for the next one.</remarks>
@@ -20,26 +20,32 @@ public sealed class SnapshotSender(long lastRoundBytes)
     /// files are coarse.</summary>
     const long KeptBytesMin = 64 << 10;
 
+    /// <summary>After so many rounds that were not smaller by a quarter, the next is the last whatever its size. One or
+    /// two may be large because RocksDB has compacted.</summary>
+    const int VainRoundsMax = 3;
+
     readonly byte[] piece = new byte[PieceBytes];
 
     /// <summary>What the receiver has, with the checksums.</summary>
     Dictionary<CheckpointFile, uint> sent = [];
-    long roundBytes = long.MaxValue;
+    long smallestRound = long.MaxValue;
+    int vainRounds;
     uint number;
 
     /// <summary>The bytes of files in all rounds so far.</summary>
     public long SentBytes { get; private set; }
 
-    /// <summary>True when it is small, or when rounds do not get smaller by a quarter: clients write nearly as fast as
-    /// the receiver takes it.</summary>
-    public bool IsLastRound(OutgoingSnapshot snapshot) =>
-        UnsentBytes(snapshot) is var bytes && (bytes <= lastRoundBytes || bytes > roundBytes / 4 * 3);
+    public bool IsSmallRound(OutgoingSnapshot snapshot) => UnsentBytes(snapshot) <= lastRoundBytes;
+
+    public bool IsLastRound(OutgoingSnapshot snapshot) => IsSmallRound(snapshot) || vainRounds == VainRoundsMax;
 
     /// <summary>The pieces of one round, in order. Blocks for the disk.</summary>
     /// <exception cref="StorageException">A file cannot be read.</exception>
     public IEnumerable<ReadOnlyMemory<byte>> Round(OutgoingSnapshot snapshot)
     {
-        roundBytes = UnsentBytes(snapshot);
+        var bytes = UnsentBytes(snapshot);
+        vainRounds += bytes > smallestRound / 4 * 3 ? 1 : 0;
+        smallestRound = Math.Min(smallestRound, bytes);
         var before = sent;
         sent = [];
         yield return SnapshotPiece.Make(SnapshotPieceKind.Begin, number++, Begin(snapshot));

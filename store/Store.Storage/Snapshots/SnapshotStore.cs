@@ -37,8 +37,8 @@ public sealed class SnapshotStore
     internal SnapshotStore(StateFolders folders) => this.folders = folders;
 
     /// <summary>
-    /// Makes a checkpoint to send. Blocks for a flush; safe beside writers. What it stands for is read from the
-    /// checkpoint itself, whatever was written meanwhile.
+    /// Makes a checkpoint to send. Blocks for a flush, and while the index of keys is being saved; safe beside writers.
+    /// What it stands for is read from the checkpoint itself, whatever was written meanwhile.
     /// </summary>
     /// <param name="describe">Reads index, term and config from the rows of the state.</param>
     public OutgoingSnapshot Create(RocksEngine engine, Func<IKeyValueEngine, SnapshotMetadata> describe)

@@ -47,6 +47,49 @@ public sealed class BusyLoopTests
         Assert.Equal(Revisions - 1, await ended.Task.WaitAsync(WaitMax, Cancellation));
     }
 
+    /// <summary>The clock stands, so that no turn ends for its time.</summary>
+    [Fact]
+    public async Task Compaction_looks_at_more_rows_than_are_written_meanwhile()
+    {
+        const int KeysOfTransaction = 100;
+        await using var cluster = await StartAsync(0, spare: 1);
+        var time = new FakeTimeProvider();
+        await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0]), time);
+        var loop = member.Loop;
+        await UntilAsync(() => loop.Status.Applied == loop.Status.LastIndex, "the first entries are applied");
+        time.Advance(2 * NodeOptions.Loop(member.Options).TickInterval);
+        await UntilAsync(() => loop.HasLeader, "the member leads");
+        // Two such values are a whole step of compaction, however fast the machine is.
+        var value = ByteString.CopyFrom(new byte[128 << 10]);
+        for (var n = 0; n < KeysOfTransaction; n++)
+            await loop.ProposeAsync(
+                new()
+                {
+                    Put = new() { Key = Key(0), Value = value },
+                },
+                Cancellation
+            );
+        var puts = Enumerable
+            .Range(0, KeysOfTransaction)
+            .Select(n => new RequestOp { RequestPut = new() { Key = Key(n) } });
+        var visits = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        loop.Published += view =>
+        {
+            if (view.KeyCount == KeysOfTransaction)
+                loop.Post(replica => visits.TrySetResult(replica.State.CompactionVisits));
+        };
+
+        await loop.AskAsync(unused =>
+        {
+            _ = loop.ProposeAsync(new() { Compaction = new() { Revision = loop.View.Revision.Value } }, request: null);
+            return loop.ProposeAsync(new() { Txn = new() { Success = { puts } } }, request: null);
+        });
+
+        Assert.Equal(KeysOfTransaction, await visits.Task.WaitAsync(WaitMax, Cancellation));
+
+        static ByteString Key(int number) => ByteString.CopyFromUtf8($"k{number}");
+    }
+
     /// <summary>The test is the leader. The member has no link to it, and answers on the leader's connection.</summary>
     [Fact]
     public async Task A_follower_answers_its_leader_while_one_apply_holds_its_loop()

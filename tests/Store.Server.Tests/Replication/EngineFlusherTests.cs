@@ -41,22 +41,36 @@ public sealed class EngineFlusherTests : IDisposable
     public async Task Compaction_deletes_nothing_until_an_index_is_saved_that_does_not_need_it()
     {
         Write(ManyKeys);
-        Apply(new() { Compaction = new() { Revision = state.View.Revision.Value } });
-        Assert.False(flusher.AllowsDeleting());
-        while (!flusher.AllowsDeleting() && failure is null)
-            await Task.Delay(1, TestContext.Current.CancellationToken);
-        while (state.CompactSome(10_000)) { }
-        engine.Flush();
+        CompactAll();
+        Assert.Equal(Revision.None, flusher.DeletableUpTo());
+        await SavedAsync();
+        Delete();
 
+        Assert.False(state.IsCompacting);
         Assert.Equal(0, RowsReadByAStart());
+    }
+
+    [Fact]
+    public async Task Compactions_that_follow_each_other_delete_up_to_the_saved_index()
+    {
+        Write(ManyKeys);
+        CompactAll();
+        await SavedAsync();
+        flusher.Dispose();
+        Write(KeysOfEntry);
+        CompactAll();
+        Delete();
+
+        Assert.Equal((ManyKeys, true), (state.CompactionVisits, state.IsCompacting));
+        Assert.Equal(KeysOfEntry, RowsReadByAStart());
     }
 
     [Fact]
     public void Compaction_of_a_small_store_does_not_wait()
     {
         Write(1_000);
-        Apply(new() { Compaction = new() { Revision = state.View.Revision.Value } });
-        Assert.True(flusher.AllowsDeleting());
+        CompactAll();
+        Assert.Null(flusher.DeletableUpTo());
     }
 
     [Fact]
@@ -67,6 +81,20 @@ public sealed class EngineFlusherTests : IDisposable
         flusher.SaveForNextStart();
 
         Assert.Equal(0, RowsReadByAStart());
+    }
+
+    void CompactAll() => Apply(new() { Compaction = new() { Revision = state.View.Revision.Value } });
+
+    async Task SavedAsync()
+    {
+        while (flusher.DeletableUpTo() is not null && failure is null)
+            await Task.Delay(1, TestContext.Current.CancellationToken);
+    }
+
+    void Delete()
+    {
+        while (state.CompactSome(10_000, flusher.DeletableUpTo())) { }
+        engine.Flush();
     }
 
     long RowsReadByAStart()

@@ -98,8 +98,6 @@ public sealed class SnapshotTests : IDisposable
         engine.Save([new byte[100_001]]);
         using var later = Checkpoint(9);
 
-        // Rounds that do not get smaller would never end.
-        Assert.True(sender.IsLastRound(later));
         using var received = await Receive([.. pieces, .. Copies(sender.Round(later)), sender.End().ToArray()]);
         Assert.Equal(
             later.Files.Select(file => (file.Name, file.SizeBytes)),
@@ -110,6 +108,21 @@ public sealed class SnapshotTests : IDisposable
                 .Select(file => (file.Name, file.Length))
         );
         AssertSameRows(received);
+    }
+
+    [Fact]
+    public void Rounds_go_on_after_a_large_one_and_end_when_they_never_get_smaller()
+    {
+        var sender = new SnapshotSender(lastRoundBytes: 0);
+        var rounds = 0;
+        for (var isLast = false; !isLast; rounds++)
+        {
+            Write(300 * rounds, 300);
+            using var snapshot = Checkpoint(9);
+            isLast = sender.IsLastRound(snapshot);
+            Copies(sender.Round(snapshot));
+        }
+        Assert.InRange(rounds, 5, 6);
     }
 
     [Fact]
