@@ -28,10 +28,11 @@ sealed class LargeContest(Options options)
     /// <summary>The multiplier of a permutation of 64-bit numbers.</summary>
     const ulong Scatter = 0x9E3779B97F4A7C15;
 
-    /// <summary>Long enough for several flushes and collections of garbage.</summary>
-    static readonly TimeSpan RateTime = TimeSpan.FromSeconds(20);
+    /// <summary>Large and small cluster get so many turns: what disturbs the machine disturbs both.</summary>
+    const int Turns = 4;
 
-    static readonly TimeSpan Ramp = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan TurnTime = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan Ramp = TimeSpan.FromSeconds(0.5);
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
     public async Task<string> RunAsync(CancellationToken cancellationToken)
@@ -45,17 +46,15 @@ sealed class LargeContest(Options options)
 
     async Task<LargeFigures> MeasureAsync(Product product, int keys, CancellationToken cancellationToken)
     {
-        Directory.CreateDirectory(options.Folder);
-        await using var cluster = await LoopbackCluster.StartAsync(
-            product,
-            Size,
-            cancellationToken,
-            options.Folder,
-            ["--quota-backend-bytes", Quota]
-        );
+        await using var cluster = await StartAsync(product, cancellationToken);
         var leader = await cluster.LeaderAsync(cancellationToken);
-        var figures = new LargeFigures(product, keys);
-        await FillAsync(leader, figures, cancellationToken);
+        var started = Stopwatch.GetTimestamp();
+        await WriteAsync(leader, keys, cancellationToken);
+        var figures = new LargeFigures(product, keys)
+        {
+            KeysASecond = keys / Stopwatch.GetElapsedTime(started).TotalSeconds,
+        };
+        await CompareWithFewAsync(leader, figures, cancellationToken);
         figures.ResidentBytes = cluster.Members.Max(member => member.ResidentBytes());
 
         var follower = cluster.Members.First(member => member != leader);
@@ -64,7 +63,8 @@ sealed class LargeContest(Options options)
         await follower.StopAsync(TimeSpan.FromMinutes(2));
         figures.AfterStop = await RestartAsync(follower, leader, cancellationToken);
 
-        figures.BusyOfAll = await PutAsync(leader, new(), "busy keys of all", cancellationToken);
+        var before = Turns * TurnTime;
+        figures.BeforeJoining = await PutAsync(leader, new(), "before", () => Task.Delay(before, cancellationToken));
         figures.WhileJoining = await PutAsync(leader, new(), "a follower is replaced", async () =>
         {
             await Membership.RemoveAsync(follower, leader, cancellationToken);
@@ -76,21 +76,43 @@ sealed class LargeContest(Options options)
         return figures;
     }
 
-    static async Task FillAsync(MemberProcess leader, LargeFigures figures, CancellationToken cancellationToken)
+    Task<LoopbackCluster> StartAsync(Product product, CancellationToken cancellationToken)
     {
-        var few = Math.Min(figures.Keys / 2, FewKeys);
-        await WriteAsync(leader, (0, few), cancellationToken);
-        figures.BusyOfFew = await PutAsync(leader, new(), "busy keys of few", cancellationToken);
-        figures.AnyOfFew = await PutAsync(leader, new(few, KeyOf), "any key of few", cancellationToken);
-        var started = Stopwatch.GetTimestamp();
-        await WriteAsync(leader, (few, figures.Keys), cancellationToken);
-        figures.KeysASecond = (figures.Keys - few) / Stopwatch.GetElapsedTime(started).TotalSeconds;
-        Contest.Say($"{leader.Product}: {figures.KeysASecond:N0} keys written a second");
-        figures.AnyOfAll = await PutAsync(leader, new(figures.Keys, KeyOf), "any key of all", cancellationToken);
+        Directory.CreateDirectory(options.Folder);
+        string[] flags = ["--quota-backend-bytes", Quota];
+        return LoopbackCluster.StartAsync(product, Size, cancellationToken, options.Folder, flags);
     }
 
-    static Task<LoadResult> PutAsync(MemberProcess leader, PutWorkload puts, string what, CancellationToken stop) =>
-        PutAsync(leader, puts, what, () => Task.Delay(RateTime, stop));
+    async Task CompareWithFewAsync(MemberProcess large, LargeFigures figures, CancellationToken cancellationToken)
+    {
+        await using var cluster = await StartAsync(large.Product, cancellationToken);
+        var small = await cluster.LeaderAsync(cancellationToken);
+        await WriteAsync(small, FewKeys, cancellationToken);
+        (figures.AnyOfFew, figures.AnyOfAll) = await InTurnAsync(
+            "any key",
+            new(FewKeys, KeyOf),
+            new(figures.Keys, KeyOf)
+        );
+        (figures.BusyOfFew, figures.BusyOfAll) = await InTurnAsync("busy keys", new(), new());
+
+        async Task<(LoadResult Few, LoadResult All)> InTurnAsync(string what, PutWorkload ofFew, PutWorkload ofAll)
+        {
+            List<LoadResult> few = [],
+                all = [];
+            for (var turn = 0; turn < Turns; turn++)
+            {
+                few.Add(await PutAsync(small, ofFew, $"{what} of few", () => Task.Delay(TurnTime, cancellationToken)));
+                all.Add(await PutAsync(large, ofAll, $"{what} of all", () => Task.Delay(TurnTime, cancellationToken)));
+            }
+            return (Sum(few), Sum(all));
+        }
+    }
+
+    static LoadResult Sum(List<LoadResult> turns) =>
+        new(turns.Sum(t => t.Answered), turns.Sum(t => t.Failed), new(turns.Sum(t => t.Elapsed.Ticks)), new())
+        {
+            LongestPause = turns.Max(turn => turn.LongestPause),
+        };
 
     /// <summary>As many as the members take, 64 at a time, for as long as the act lasts.</summary>
     static async Task<LoadResult> PutAsync(MemberProcess leader, PutWorkload puts, string what, Func<Task> act)
@@ -139,8 +161,8 @@ sealed class LargeContest(Options options)
         }
     }
 
-    static Task WriteAsync(MemberProcess member, (int From, int To) numbers, CancellationToken cancellationToken) =>
-        Filling.WriteAsync(member, numbers, KeysInOneTransaction, KeyOf, Keys.ValueBytes, cancellationToken);
+    static Task WriteAsync(MemberProcess member, int keys, CancellationToken cancellationToken) =>
+        Filling.WriteAsync(member, (0, keys), KeysInOneTransaction, KeyOf, Keys.ValueBytes, cancellationToken);
 
     static byte[] KeyOf(int number) =>
         Encoding.ASCII.GetBytes(

@@ -9,11 +9,12 @@ sealed record LargeFigures(Product Product, int Keys)
 {
     const int Million = 1_000_000;
 
-    public double KeysASecond { get; set; }
+    public double KeysASecond { get; init; }
     public LoadResult BusyOfFew { get; set; } = null!;
     public LoadResult BusyOfAll { get; set; } = null!;
     public LoadResult AnyOfFew { get; set; } = null!;
     public LoadResult AnyOfAll { get; set; } = null!;
+    public LoadResult BeforeJoining { get; set; } = null!;
     public LoadResult WhileJoining { get; set; } = null!;
     public TimeSpan AfterKill { get; set; }
     public TimeSpan AfterStop { get; set; }
@@ -36,7 +37,7 @@ sealed record LargeFigures(Product Product, int Keys)
         new("% of that with 100,000 keys", f => Percent(f.AnyOfAll, f.AnyOfFew), _ => Goal.AtLeast(90)),
         new("longest time without an answer, ms", f => f.AnyOfAll.LongestPause.TotalMilliseconds, Pause),
         new("an empty follower joins under full load, s", f => f.WhileJoining.Elapsed.TotalSeconds),
-        new("% of the puts before", f => Percent(f.WhileJoining, f.BusyOfAll), _ => Goal.AtLeast(80)),
+        new("% of the puts before", f => Percent(f.WhileJoining, f.BeforeJoining), _ => Goal.AtLeast(80)),
         new("longest time without an answer, ms", f => f.WhileJoining.LongestPause.TotalMilliseconds, Pause),
         new("puts that failed", f => f.WhileJoining.Failed, _ => Goal.AtMost(0)),
     ];
