@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Store.State;
@@ -17,6 +18,9 @@ public static class StoreProcess
 
     public static async Task<int> RunAsync(ServerOptions options)
     {
+        // Else the collector stops everything as soon as two thirds of its oldest small objects are holes. That is
+        // usual here, and little memory: most stands in slabs. ConserveMemory in Store.csproj bounds all holes.
+        GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         try
         {
             using var lines = new LogLines(
