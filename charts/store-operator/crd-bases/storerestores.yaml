@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "60c82afa590fd562"
+    storecluster.io/schema-hash: ee2973c93672be1a
 spec:
   group: storecluster.io
   names:
@@ -326,7 +326,7 @@ spec:
                     - None
                 confirm:
                   type: string
-                  description: "CLUSTER@epoch=N, exactly as status.message asks for it. Nothing is done before. It names the epoch that is given up, so that it holds once. Example: payments@epoch=1."
+                  description: "The value of status.confirmation, CLUSTER@epoch=N. Nothing changes until it is set. It names the epoch that is given up, so it is valid only once. Example: payments@epoch=1."
                   pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,9}$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,9}$')"
@@ -355,6 +355,9 @@ spec:
                 message:
                   type: string
                   description: What is waited for, what to confirm, or what went wrong and where the former state is.
+                confirmation:
+                  type: string
+                  description: The value to put into spec.confirm to start the restore. Set once the restore has been planned.
                 source:
                   type: object
                   properties:

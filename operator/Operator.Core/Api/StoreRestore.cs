@@ -175,8 +175,8 @@ public sealed record StoreRestoreSpec
 
     [JsonPropertyName("confirm")]
     [Doc(
-        "CLUSTER@epoch=N, exactly as status.message asks for it. Nothing is done before. It names the epoch"
-            + " that is given up, so that it holds once."
+        "The value of status.confirmation, CLUSTER@epoch=N. Nothing changes until it is set. It names the epoch"
+            + " that is given up, so it is valid only once."
     )]
     [Pattern("^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,9}$", "payments@epoch=1", MaxLength = 56)]
     public string? Confirm { get; init; }
@@ -208,6 +208,10 @@ public sealed record StoreRestoreStatus
     [JsonPropertyName("message")]
     [Doc("What is waited for, what to confirm, or what went wrong and where the former state is.")]
     public string? Message { get; init; }
+
+    [JsonPropertyName("confirmation")]
+    [Doc("The value to put into spec.confirm to start the restore. Set once the restore has been planned.")]
+    public string? Confirmation { get; init; }
 
     [JsonPropertyName("source")]
     [Doc("What is restored, and from where.")]

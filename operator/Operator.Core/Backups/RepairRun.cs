@@ -49,6 +49,7 @@ static class RepairRun
         var planned = status with
         {
             Member = member,
+            Confirmation = RestoreRun.Words(cluster),
             ClusterUid = cluster.Metadata.Uid,
             ClusterId = cluster.Status!.ClusterId,
             EpochAfter = (cluster.Status.Epoch ?? 1) + 1,

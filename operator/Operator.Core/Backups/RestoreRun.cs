@@ -134,6 +134,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
         var planned = status with
         {
             Source = source,
+            Confirmation = Words(cluster),
             ClusterUid = cluster.Metadata.Uid,
             ClusterId = cluster.Status!.ClusterId ?? cluster.Status.Restoration?.FormerClusterId,
             EpochAfter = EpochOf(cluster) + 1,

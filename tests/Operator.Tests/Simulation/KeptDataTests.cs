@@ -85,6 +85,7 @@ public sealed class KeptDataTests
         simulation.ApplyBackedUp(Orders, Scenario.Spec(3));
         simulation.Restore("back", new StoreRestoreSpec { ClusterRef = new() { Name = Orders } });
         simulation.RunUntilRestore("back", StoreRestoreStatus.AwaitingConfirmation);
+        Assert.Equal("orders@epoch=1", simulation.Restore("back").Status!.Confirmation);
         simulation.Confirm("back", "orders@epoch=1");
         simulation.RunUntil(
             () => simulation.Has("orders-6"),

@@ -31,6 +31,7 @@ public sealed class LostQuorumTests
         simulation.Repair("repair", Orders, member);
         simulation.RunUntilRestore("repair", StoreRestoreStatus.AwaitingConfirmation);
         Assert.Equal("orders-1", simulation.Restore("repair").Status!.Member);
+        Assert.Equal("orders@epoch=1", simulation.Restore("repair").Status!.Confirmation);
         Assert.Contains(
             $"last written at {survivor.LastWrite:yyyy-MM-ddTHH:mm:ssZ}",
             simulation.Restore("repair").Status!.Message,
