@@ -19,7 +19,7 @@ spec:
   versions:
     - name: v1beta1
       served: true
-      storage: false
+      storage: true
       subresources:
         status: {}
       additionalPrinterColumns:
@@ -218,61 +218,6 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
               description: What became of it.
-              default:
-                observedGeneration: -1
-          required:
-            - spec
-    - name: v1alpha1
-      served: true
-      deprecated: true
-      deprecationWarning: "storecluster.io/v1alpha1 StoreBackupSchedule is going: write storecluster.io/v1beta1, where some fields have other names; `kubectl storecluster convert` rewrites it"
-      storage: true
-      subresources:
-        status: {}
-      additionalPrinterColumns:
-        - name: Cluster
-          type: string
-          jsonPath: ".spec.clusterRef.name"
-          description: The StoreCluster
-        - name: Schedule
-          type: string
-          jsonPath: ".spec.schedule"
-          description: The cron expression
-        - name: Zone
-          type: string
-          jsonPath: ".spec.timeZone"
-          description: Where its hours are told
-        - name: Scheduled
-          type: string
-          jsonPath: ".status.conditions[?(@.type=='Scheduled')].status"
-          description: Whether there will be more
-        - name: Last
-          type: date
-          jsonPath: ".status.lastScheduleTime"
-          description: The last time that a StoreBackup was made for
-        - name: Succeeded
-          type: date
-          jsonPath: ".status.lastSuccessfulTime"
-          description: When the last one succeeded
-        - name: Age
-          type: date
-          jsonPath: ".metadata.creationTimestamp"
-        - name: Message
-          type: string
-          jsonPath: ".status.conditions[?(@.type=='Scheduled')].message"
-          description: What comes next, or what is wrong
-          priority: 1
-      schema:
-        openAPIV3Schema:
-          type: object
-          description: Write storecluster.io/v1beta1 instead.
-          properties:
-            spec:
-              type: object
-              x-kubernetes-preserve-unknown-fields: true
-            status:
-              type: object
-              x-kubernetes-preserve-unknown-fields: true
               default:
                 observedGeneration: -1
           required:

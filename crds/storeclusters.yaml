@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "7594b63a66fc24d1"
+    storecluster.io/schema-hash: "6e2e975adced955b"
 spec:
   group: storecluster.io
   names:
@@ -19,7 +19,7 @@ spec:
   versions:
     - name: v1beta1
       served: true
-      storage: false
+      storage: true
       subresources:
         status: {}
         scale:
@@ -601,7 +601,7 @@ spec:
                           message: a restore from a StoreBackup has its clusterID from there; leave it out, or write from instead of backupRef
                         - rule: "!has(self.time) || !has(self.revision)"
                           message: bootstrap.restore has time and revision; give one of them, or neither for the latest
-                        - rule: "(!has(oldSelf.backupRef) || (has(self.backupRef) && self.backupRef == oldSelf.backupRef)) && (!has(oldSelf.clusterID) || (has(self.clusterID) && self.clusterID == oldSelf.clusterID)) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.snapshot) == has(oldSelf.snapshot) && has(self.from) == has(oldSelf.from) && (!has(self.from) || !has(self.from.s3) || (has(oldSelf.from.s3) && self.from.s3.bucket == oldSelf.from.s3.bucket && has(self.from.s3.prefix) == has(oldSelf.from.s3.prefix) && (!has(self.from.s3.prefix) || self.from.s3.prefix == oldSelf.from.s3.prefix))) && (!has(self.from) || !has(self.from.azure) || (has(oldSelf.from.azure) && self.from.azure.container == oldSelf.from.azure.container && has(self.from.azure.prefix) == has(oldSelf.from.azure.prefix) && (!has(self.from.azure.prefix) || self.from.azure.prefix == oldSelf.from.azure.prefix) && has(self.from.azure.account) == has(oldSelf.from.azure.account) && (!has(self.from.azure.account) || self.from.azure.account == oldSelf.from.azure.account))) && (!has(self.from) || !has(self.from.volume) || (has(oldSelf.from.volume) && self.from.volume == oldSelf.from.volume))"
+                        - rule: "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.clusterID) == has(oldSelf.clusterID) && (!has(self.clusterID) || self.clusterID == oldSelf.clusterID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.snapshot) == has(oldSelf.snapshot) && has(self.from) == has(oldSelf.from) && (!has(self.from) || !has(self.from.s3) || (has(oldSelf.from.s3) && self.from.s3.bucket == oldSelf.from.s3.bucket && has(self.from.s3.prefix) == has(oldSelf.from.s3.prefix) && (!has(self.from.s3.prefix) || self.from.s3.prefix == oldSelf.from.s3.prefix))) && (!has(self.from) || !has(self.from.azure) || (has(oldSelf.from.azure) && self.from.azure.container == oldSelf.from.azure.container && has(self.from.azure.prefix) == has(oldSelf.from.azure.prefix) && (!has(self.from.azure.prefix) || self.from.azure.prefix == oldSelf.from.azure.prefix) && has(self.from.azure.account) == has(oldSelf.from.azure.account) && (!has(self.from.azure.account) || self.from.azure.account == oldSelf.from.azure.account))) && (!has(self.from) || !has(self.from.volume) || (has(oldSelf.from.volume) && self.from.volume == oldSelf.from.volume))"
                           message: "bootstrap.restore cannot be changed: it says how the cluster begins, so make another StoreCluster. It can be removed when the cluster has formed"
                       description: Begin with what was backed up. Empty when absent.
                     etcd:
@@ -2628,87 +2628,5 @@ spec:
               message: "metadata.name must not end in -peers: another cluster's headless Service could have that name"
             - rule: "!self.metadata.name.matches('-[0-9]+-client$')"
               message: "metadata.name must not end in a number and -client: the Service of another cluster's member could have that name"
-          required:
-            - spec
-    - name: v1alpha1
-      served: true
-      deprecated: true
-      deprecationWarning: "storecluster.io/v1alpha1 StoreCluster is going: write storecluster.io/v1beta1, where some fields have other names; `kubectl storecluster convert` rewrites it"
-      storage: true
-      subresources:
-        status: {}
-        scale:
-          specReplicasPath: ".spec.replicas"
-          statusReplicasPath: ".status.replicas"
-          labelSelectorPath: ".status.selector"
-      additionalPrinterColumns:
-        - name: Ready
-          type: string
-          jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
-          description: Every wanted member serves
-        - name: Status
-          type: string
-          jsonPath: ".status.phase"
-          description: What the cluster is doing
-        - name: Members
-          type: integer
-          jsonPath: ".status.readyReplicas"
-          description: Members that serve
-        - name: Desired
-          type: integer
-          jsonPath: ".spec.replicas"
-          description: Members that are wanted
-        - name: Leader
-          type: string
-          jsonPath: ".status.leader"
-          description: The member that leads
-        - name: Version
-          type: string
-          jsonPath: ".status.version"
-          description: The lowest version that runs
-        - name: Reason
-          type: string
-          jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
-          description: Why Ready is what it is
-        - name: Age
-          type: date
-          jsonPath: ".metadata.creationTimestamp"
-        - name: Blocked
-          type: string
-          jsonPath: ".status.blocked[0].reason"
-          description: Why nothing moves
-          priority: 1
-        - name: Backup
-          type: string
-          jsonPath: ".status.conditions[?(@.type==\"BackupReady\")].status"
-          description: Backups are recent enough
-          priority: 1
-        - name: Operation
-          type: string
-          jsonPath: ".status.journal.operation.kind"
-          description: The operation under way
-          priority: 1
-        - name: Message
-          type: string
-          jsonPath: ".status.conditions[?(@.type==\"Ready\")].message"
-          description: More on Ready
-          priority: 1
-      schema:
-        openAPIV3Schema:
-          type: object
-          description: Write storecluster.io/v1beta1 instead.
-          properties:
-            spec:
-              type: object
-              x-kubernetes-preserve-unknown-fields: true
-              properties:
-                replicas:
-                  type: integer
-                  default: 3
-            status:
-              type: object
-              x-kubernetes-preserve-unknown-fields: true
-              default:
-                observedGeneration: -1
           required:
             - spec

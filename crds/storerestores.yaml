@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: ee2973c93672be1a
+    storecluster.io/schema-hash: "811e4e552e4535a4"
 spec:
   group: storecluster.io
   names:
@@ -19,7 +19,7 @@ spec:
   versions:
     - name: v1beta1
       served: true
-      storage: false
+      storage: true
       subresources:
         status: {}
       additionalPrinterColumns:
@@ -343,7 +343,7 @@ spec:
                   message: there are time and revision; give one of them, or neither for the latest
                 - rule: "!has(self.member) || !(has(self.backupRef) || has(self.from) || has(self.clusterID) || has(self.time) || has(self.revision))"
                   message: "a restore from a member's disk takes all that is on it: leave backupRef, from, clusterID, time and revision out"
-                - rule: "!has(oldSelf.clusterRef) || self.clusterRef == oldSelf.clusterRef && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) || self.safetyBackup == oldSelf.safetyBackup) && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) && (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef == oldSelf.encryptionKeySecretRef) && has(self.clusterID) == has(oldSelf.clusterID) && (!has(self.clusterID) || self.clusterID == oldSelf.clusterID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)"
+                - rule: "self.clusterRef == oldSelf.clusterRef && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) || self.safetyBackup == oldSelf.safetyBackup) && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) && (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef == oldSelf.encryptionKeySecretRef) && has(self.clusterID) == has(oldSelf.clusterID) && (!has(self.clusterID) || self.clusterID == oldSelf.clusterID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)"
                   message: "a StoreRestore cannot be changed but for confirm: make another one"
               description: What is wanted. Nothing of it can be changed but confirm.
             status:
@@ -1199,50 +1199,5 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
               description: What became of it.
-          required:
-            - spec
-    - name: v1alpha1
-      served: true
-      deprecated: true
-      deprecationWarning: "storecluster.io/v1alpha1 StoreRestore is going: write storecluster.io/v1beta1, where some fields have other names; `kubectl storecluster convert` rewrites it"
-      storage: true
-      subresources:
-        status: {}
-      additionalPrinterColumns:
-        - name: Cluster
-          type: string
-          jsonPath: ".spec.clusterRef.name"
-          description: The StoreCluster
-        - name: Phase
-          type: string
-          jsonPath: ".status.phase"
-          description: Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed
-        - name: Time
-          type: string
-          jsonPath: ".spec.time"
-          description: The wanted moment
-        - name: Epoch
-          type: integer
-          jsonPath: ".status.epochAfter"
-          description: The cluster's epoch that it begins
-        - name: Age
-          type: date
-          jsonPath: ".metadata.creationTimestamp"
-        - name: Message
-          type: string
-          jsonPath: ".status.message"
-          description: What is waited for, what to confirm, or what went wrong
-          priority: 1
-      schema:
-        openAPIV3Schema:
-          type: object
-          description: Write storecluster.io/v1beta1 instead.
-          properties:
-            spec:
-              type: object
-              x-kubernetes-preserve-unknown-fields: true
-            status:
-              type: object
-              x-kubernetes-preserve-unknown-fields: true
           required:
             - spec

@@ -5,7 +5,7 @@ metadata:
   name: storebackups.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "62790edddeac5cfa"
+    storecluster.io/schema-hash: "0aeebe150d8de564"
 spec:
   group: storecluster.io
   names:
@@ -19,7 +19,7 @@ spec:
   versions:
     - name: v1beta1
       served: true
-      storage: false
+      storage: true
       subresources:
         status: {}
       additionalPrinterColumns:
@@ -87,7 +87,7 @@ spec:
                 - clusterRef
               description: What is wanted. It cannot be changed.
               x-kubernetes-validations:
-                - rule: "!has(oldSelf.clusterRef) || self == oldSelf"
+                - rule: self == oldSelf
                   message: "a StoreBackup cannot be changed: make another one"
             status:
               type: object
@@ -379,50 +379,5 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
               description: What became of it.
-          required:
-            - spec
-    - name: v1alpha1
-      served: true
-      deprecated: true
-      deprecationWarning: "storecluster.io/v1alpha1 StoreBackup is going: write storecluster.io/v1beta1, where some fields have other names; `kubectl storecluster convert` rewrites it"
-      storage: true
-      subresources:
-        status: {}
-      additionalPrinterColumns:
-        - name: Cluster
-          type: string
-          jsonPath: ".spec.clusterRef.name"
-          description: The StoreCluster
-        - name: Phase
-          type: string
-          jsonPath: ".status.phase"
-          description: Pending, Running, Succeeded or Failed
-        - name: Revision
-          type: integer
-          jsonPath: ".status.revision"
-          description: The revision that it holds
-        - name: Bytes
-          type: integer
-          jsonPath: ".status.storedBytes"
-          description: What is stored of it
-        - name: Age
-          type: date
-          jsonPath: ".metadata.creationTimestamp"
-        - name: Message
-          type: string
-          jsonPath: ".status.message"
-          description: What is waited for, or what went wrong
-          priority: 1
-      schema:
-        openAPIV3Schema:
-          type: object
-          description: Write storecluster.io/v1beta1 instead.
-          properties:
-            spec:
-              type: object
-              x-kubernetes-preserve-unknown-fields: true
-            status:
-              type: object
-              x-kubernetes-preserve-unknown-fields: true
           required:
             - spec

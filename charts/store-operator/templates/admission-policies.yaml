@@ -21,8 +21,6 @@ spec:
       message: "a StoreCluster has at most {{ $policies.tenants.maxReplicas }} members here"
     - expression: "!has(object.spec.storage) || !has(object.spec.storage.size) || quantity(string(object.spec.storage.size)).compareTo(quantity('{{ $policies.tenants.maxStorage }}')) <= 0"
       message: "a member has at most {{ $policies.tenants.maxStorage }} of storage here"
-    - expression: "request.resource.version != 'v1alpha1'"
-      message: "storecluster.io/v1alpha1 has other names for what is limited here; write storecluster.io/v1beta1"
     - expression: "!has(object.spec.image)"
       message: "StoreClusters run the operator's own image here; leave image out"
     - expression: "!has(object.spec.podTemplate) || !has(object.spec.podTemplate.spec) || !(has(object.spec.podTemplate.spec.containers) || has(object.spec.podTemplate.spec.initContainers) || has(object.spec.podTemplate.spec.volumes) || has(object.spec.podTemplate.spec.serviceAccountName))"

@@ -75,8 +75,6 @@ sealed record OperatorOptions
           --unrestricted-pods=false    let podTemplate's containers leave Kubernetes' restricted profile
 
         Commands:
-          store-operator check < FILE      what is wrong with the manifests in a file; needs no Kubernetes
-          store-operator convert < FILE    a file of v1alpha1 as v1beta1
           store-operator crds [FOLDER...]  writes the CustomResourceDefinitions
           store-operator version
         """;

@@ -4,7 +4,6 @@ using System.Net.Http.Headers;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using k8s;
 using k8s.Authentication;
 using k8s.Models;
@@ -188,7 +187,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         SendAsync<T>(
             HttpMethod.Patch,
             ResourceKind.Of<T>().Path(key.Namespace, key.Name) + $"?fieldManager={Names.FieldManager}",
-            Json((object)patch, "application/merge-patch+json"),
+            Json(patch, "application/merge-patch+json"),
             cancellation
         );
 
@@ -362,20 +361,6 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
 
     static StringContent Json(object value, string type = "application/json") =>
         Content(KubernetesJson.Serialize(value), type);
-
-    /// <summary>An object says the version that it is sent to, which for custom resources is not the one that it is
-    /// made for.</summary>
-    static StringContent Json<T>(T value, string type = "application/json")
-        where T : class, IKubernetesObject<V1ObjectMeta>
-    {
-        var text = KubernetesJson.Serialize(value);
-        var served = ResourceKind.Of<T>().ApiVersion;
-        if (value.ApiVersion is null || value.ApiVersion == served)
-            return Content(text, type);
-        var item = JsonNode.Parse(text)!;
-        item["apiVersion"] = served;
-        return Content(item.ToJsonString(), type);
-    }
 
     static StringContent Content(string json, string type) => new(json, Encoding.UTF8, new MediaTypeHeaderValue(type));
 

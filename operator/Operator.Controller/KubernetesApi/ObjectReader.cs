@@ -60,26 +60,15 @@ static class ObjectReader
     public static Reading<T> Read<T>(JsonElement item)
         where T : class
     {
-        if (typeof(T).GetCustomAttribute<ResourceAttribute>() is not { Former: not null } resource)
-            return ReadAsItIs<T>(item);
-        var (present, renamed) = Renewed(resource.Kind, item);
-        var read = ReadAsItIs<T>(present);
-        if (read.Object is not IKubernetesObject<V1ObjectMeta> own)
+        var read = ReadAsItIs<T>(item);
+        if (!IsCustom<T>() || read.Object is not IKubernetesObject<V1ObjectMeta> own)
             return read;
-        own.ApiVersion = $"{resource.Group}/{resource.Version}";
         own.Metadata = Kept(own.Metadata);
         return own is StoreCluster cluster
             ? read with
             {
                 Object = (T)
-                    (object)(
-                        cluster with
-                        {
-                            Renamed = renamed,
-                            Flaw = cluster.Flaw ?? Unknown(present),
-                            Status = cluster.Status?.Bounded(),
-                        }
-                    ),
+                    (object)(cluster with { Flaw = cluster.Flaw ?? Unknown(item), Status = cluster.Status?.Bounded() }),
             }
             : read;
     }
@@ -109,24 +98,6 @@ static class ObjectReader
         && UnknownField.Find(typeof(PodTemplateSpec), template, "spec.podTemplate") is { } found
             ? Bounded(found)
             : null;
-
-    /// <summary>With the names that its fields have now.</summary>
-    static (JsonElement Item, IReadOnlyList<string> Renamed) Renewed(string kind, JsonElement item)
-    {
-        if (OutOfBounds(item) is not null || !FormerNames.IsIn(item))
-            return (item, []);
-        try
-        {
-            var present = JsonObject.Create(item)!;
-            var renamed = FormerNames.Renew(kind, present);
-            return (JsonSerializer.SerializeToElement(present), renamed);
-        }
-        catch (Exception failure) when (failure is JsonException or InvalidOperationException or ArgumentException)
-        {
-            // What is wrong with it is said when it is read.
-            return (item, []);
-        }
-    }
 
     static Reading<T> ReadAsItIs<T>(JsonElement item)
         where T : class

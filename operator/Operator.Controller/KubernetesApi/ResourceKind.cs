@@ -31,7 +31,7 @@ sealed record ResourceKind(string Group, string Version, string Kind, string Plu
     static ResourceKind Read(Type type)
     {
         if (type.GetCustomAttribute<ResourceAttribute>() is { } custom)
-            return new ResourceKind(custom.Group, custom.Former ?? custom.Version, custom.Kind, custom.Plural);
+            return new ResourceKind(custom.Group, custom.Version, custom.Kind, custom.Plural);
         var built = type.GetCustomAttribute<KubernetesEntityAttribute>()
             ?? throw new InvalidOperationException($"{type.Name} says nowhere which resource it is");
         return new ResourceKind(built.Group, built.ApiVersion, built.Kind, built.PluralName);

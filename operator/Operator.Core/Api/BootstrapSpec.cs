@@ -9,9 +9,9 @@ public sealed record BootstrapSpec
     [JsonPropertyName("restore")]
     [Doc("Begin with what was backed up. Empty when absent.")]
     [Cel(
-        // v1alpha1 had other names for these two, and then they are absent here.
-        "(!has(oldSelf.backupRef) || (has(self.backupRef) && self.backupRef == oldSelf.backupRef))"
-            + " && (!has(oldSelf.clusterID) || (has(self.clusterID) && self.clusterID == oldSelf.clusterID))"
+        "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef)"
+            + " && has(self.clusterID) == has(oldSelf.clusterID)"
+            + " && (!has(self.clusterID) || self.clusterID == oldSelf.clusterID)"
             + " && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time)"
             + " && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision =="
             + " oldSelf.revision)"

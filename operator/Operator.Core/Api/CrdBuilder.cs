@@ -39,12 +39,7 @@ public static class CrdBuilder
                 ["group"] = resource.Group,
                 ["names"] = Names(resource),
                 ["scope"] = "Namespaced",
-                ["versions"] = new JsonArray([
-                    Version(entity, resource.Version, schema, isStored: resource.Former is null),
-                    .. resource.Former is { } former
-                        ? [Former(entity, resource, former, Unseen(schema))]
-                        : Array.Empty<JsonObject>(),
-                ]),
+                ["versions"] = new JsonArray(Version(entity, resource.Version, schema)),
             },
         };
     }
@@ -55,20 +50,14 @@ public static class CrdBuilder
         schema["required"] = new JsonArray("spec");
         var properties = schema["properties"]!.AsObject();
         DefaultLimits.Add(properties["spec"]!.AsObject());
-        if (Unseen(schema) is { } unseen)
-            properties["status"]!["default"] = unseen;
+        // Tools that wait for health treat an object without a status as healthy.
+        if (properties["status"]!["properties"]!["observedGeneration"] is not null)
+            properties["status"]!["default"] = new JsonObject { ["observedGeneration"] = -1 };
         properties.Insert(0, "apiVersion", Described("string", "Version of the schema of this object."));
         properties.Insert(1, "kind", Described("string", "Kind of this object."));
         properties.Insert(2, "metadata", new JsonObject { ["type"] = "object" });
         return schema;
     }
-
-    /// <summary>The status until the operator has looked: tools that wait for health would take an object without one
-    /// for healthy. Of what is read, the API server takes the defaults of the version that is stored.</summary>
-    static JsonObject? Unseen(JsonObject schema) =>
-        schema["properties"]!["status"]!["properties"]!["observedGeneration"] is null
-            ? null
-            : new JsonObject { ["observedGeneration"] = -1 };
 
     static JsonObject Described(string type, string description) =>
         new() { ["type"] = type, ["description"] = description };
@@ -83,38 +72,7 @@ public static class CrdBuilder
             ["shortNames"] = new JsonArray([.. resource.ShortNames.Select(name => JsonValue.Create(name))]),
         };
 
-    /// <summary>Takes whatever is written, and tells who writes it to write something else.</summary>
-    static JsonObject Former(Type entity, ResourceAttribute resource, string version, JsonObject? unseen)
-    {
-        var spec = SchemaBuilder.Anything();
-        // For the scale subresource.
-        if (entity.IsDefined(typeof(ScaleAttribute)))
-            spec["properties"] = new JsonObject
-            {
-                ["replicas"] = new JsonObject { ["type"] = "integer", ["default"] = 3 },
-            };
-        var status = SchemaBuilder.Anything();
-        if (unseen is not null)
-            status["default"] = unseen;
-        var schema = new JsonObject
-        {
-            ["type"] = "object",
-            ["description"] = $"Write {resource.Group}/{resource.Version} instead.",
-            ["properties"] = new JsonObject { ["spec"] = spec, ["status"] = status },
-            ["required"] = new JsonArray("spec"),
-        };
-        var written = Version(entity, version, schema, isStored: true);
-        written.Insert(2, "deprecated", true);
-        written.Insert(
-            3,
-            "deprecationWarning",
-            $"{resource.Group}/{version} {resource.Kind} is going: write {resource.Group}/{resource.Version},"
-                + " where some fields have other names; `kubectl storecluster convert` rewrites it"
-        );
-        return written;
-    }
-
-    static JsonObject Version(Type entity, string version, JsonObject schema, bool isStored)
+    static JsonObject Version(Type entity, string version, JsonObject schema)
     {
         var subresources = new JsonObject { ["status"] = new JsonObject() };
         if (entity.GetCustomAttribute<ScaleAttribute>() is { } scale)
@@ -131,7 +89,7 @@ public static class CrdBuilder
         {
             ["name"] = version,
             ["served"] = true,
-            ["storage"] = isStored,
+            ["storage"] = true,
             ["subresources"] = subresources,
             ["additionalPrinterColumns"] = new JsonArray([
                 .. entity.GetCustomAttributes<PrinterColumnAttribute>().Select(Column),

@@ -9,13 +9,6 @@ public sealed class ResourceAttribute(string group, string version, string kind,
     public string Kind { get; } = kind;
     public string Plural { get; } = plural;
     public string[] ShortNames { get; init; } = [];
-
-    /// <summary>
-    /// The version before, which is served beside it, lets in everything, and is what is stored: by it the operator
-    /// reads old names that the present schema would cut off (<see cref="FormerNames"/>), and can write the status of
-    /// objects that the present schema would refuse. Null where there is none.
-    /// </summary>
-    public string? Former { get; init; }
 }
 
 /// <summary>A column of <c>kubectl get</c>; priority 1 shows only with <c>-o wide</c>. They appear in the order

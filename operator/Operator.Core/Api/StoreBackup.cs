@@ -6,14 +6,7 @@ namespace Operator.Core;
 
 /// <summary>One full backup, taken now. It is kept and removed at the location as those that the agents take by
 /// themselves are: deleting a StoreBackup removes nothing there.</summary>
-[Resource(
-    "storecluster.io",
-    "v1beta1",
-    "StoreBackup",
-    "storebackups",
-    Former = StoreCluster.FormerVersion,
-    ShortNames = ["stb"]
-)]
+[Resource("storecluster.io", "v1beta1", "StoreBackup", "storebackups", ShortNames = ["stb"])]
 [Doc("StoreBackup has one full backup of a StoreCluster taken, now and once.")]
 [PrinterColumn("Cluster", "string", ".spec.clusterRef.name", Description = "The StoreCluster")]
 [PrinterColumn("Phase", "string", ".status.phase", Description = "Pending, Running, Succeeded or Failed")]
@@ -40,7 +33,7 @@ public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>
 
     [JsonPropertyName("spec")]
     [Doc("What is wanted. It cannot be changed.")]
-    [Cel(StoreCluster.WasFormer + " || self == oldSelf", "a StoreBackup cannot be changed: make another one")]
+    [Cel("self == oldSelf", "a StoreBackup cannot be changed: make another one")]
     public required StoreBackupSpec Spec { get; init; }
 
     [JsonPropertyName("status")]

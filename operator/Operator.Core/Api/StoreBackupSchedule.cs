@@ -5,14 +5,7 @@ using k8s.Models;
 namespace Operator.Core;
 
 /// <summary>Makes a StoreBackup at each time that its schedule names, and deletes those that are old.</summary>
-[Resource(
-    "storecluster.io",
-    "v1beta1",
-    "StoreBackupSchedule",
-    "storebackupschedules",
-    Former = StoreCluster.FormerVersion,
-    ShortNames = ["stbs"]
-)]
+[Resource("storecluster.io", "v1beta1", "StoreBackupSchedule", "storebackupschedules", ShortNames = ["stbs"])]
 [Doc(
     "StoreBackupSchedule has full backups of a StoreCluster taken at the times of a cron expression, each as a"
         + " StoreBackup."

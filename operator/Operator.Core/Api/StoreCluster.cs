@@ -7,14 +7,7 @@ namespace Operator.Core;
 /// <summary>A replicated store: what the user wants, and what the operator sees. The CRD in crds/ is generated from
 /// this class.</summary>
 /// <remarks>The short name is store: sc is StorageClass, and stc the StorageCluster of others.</remarks>
-[Resource(
-    "storecluster.io",
-    "v1beta1",
-    "StoreCluster",
-    "storeclusters",
-    Former = StoreCluster.FormerVersion,
-    ShortNames = ["store"]
-)]
+[Resource("storecluster.io", "v1beta1", "StoreCluster", "storeclusters", ShortNames = ["store"])]
 [Doc("StoreCluster is an etcd-compatible, Raft-replicated key-value store that the operator forms, heals and scales.")]
 [Scale(".spec.replicas", ".status.replicas", ".status.selector")]
 [PrinterColumn(
@@ -77,12 +70,6 @@ namespace Operator.Core;
 public sealed record StoreCluster : IKubernetesObject<V1ObjectMeta>
 {
     public const string ApiVersionText = "storecluster.io/v1beta1";
-    public const string FormerVersion = "v1alpha1";
-
-    /// <summary>In CEL rules of the other kinds: the object is of v1alpha1, which has no clusterRef. Its present names
-    /// alone are no change.</summary>
-    public const string WasFormer = "!has(oldSelf.clusterRef)";
-
     public const string KindText = "StoreCluster";
 
     [JsonPropertyName("apiVersion")]
@@ -110,8 +97,4 @@ public sealed record StoreCluster : IKubernetesObject<V1ObjectMeta>
     /// <summary>Bytes of the smallest volume that a member has; null when there is none, or nobody looked.</summary>
     [JsonIgnore]
     public decimal? SmallestVolume { get; init; }
-
-    /// <summary>Fields that were written as v1alpha1 had them: what each is now.</summary>
-    [JsonIgnore]
-    public IReadOnlyList<string> Renamed { get; init; } = [];
 }

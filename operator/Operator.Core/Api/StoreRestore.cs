@@ -6,14 +6,7 @@ namespace Operator.Core;
 
 /// <summary>Takes a StoreCluster that is there back to a state of its backups, once. A new one begins with a backup by
 /// spec.bootstrap.restore.</summary>
-[Resource(
-    "storecluster.io",
-    "v1beta1",
-    "StoreRestore",
-    "storerestores",
-    Former = StoreCluster.FormerVersion,
-    ShortNames = ["str"]
-)]
+[Resource("storecluster.io", "v1beta1", "StoreRestore", "storerestores", ShortNames = ["str"])]
 [Doc(
     "StoreRestore takes an existing StoreCluster back to what was backed up, in place and once, after it was confirmed."
 )]
@@ -50,8 +43,7 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>
     [JsonPropertyName("spec")]
     [Doc("What is wanted. Nothing of it can be changed but confirm.")]
     [Cel(
-        StoreCluster.WasFormer
-            + " || self.clusterRef == oldSelf.clusterRef"
+        "self.clusterRef == oldSelf.clusterRef"
             + " && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) ||"
             + " self.safetyBackup == oldSelf.safetyBackup)"
             + " && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef =="

@@ -65,11 +65,7 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask)
     /// can.</summary>
     /// <param name="cluster">Null when there is none of that name.</param>
     public static string? NothingToBackUp(string name, StoreCluster? cluster) =>
-        // Statuses repeat it, and the schema of v1alpha1 lets any through.
-        FieldLimits.Check(new ClusterReference { Name = name }, "spec.clusterRef")
-            is { } limit
-            ? limit
-        : cluster is null ? $"there is no StoreCluster {name} in this namespace"
+        cluster is null ? $"there is no StoreCluster {name} in this namespace"
         : cluster.Spec.Backup is null ? $"StoreCluster {name} has no spec.backup, which says where backups go"
         : null;
 

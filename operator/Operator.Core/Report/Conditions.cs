@@ -24,7 +24,6 @@ public static class ConditionTypes
     public const string EtcdCopied = "EtcdCopied";
     public const string Suspended = "Suspended";
     public const string Paused = "Paused";
-    public const string FieldsRenamed = "FieldsRenamed";
 }
 
 /// <param name="Status">True, False or Unknown.</param>

@@ -87,9 +87,6 @@ public static class StatusReport
                     : Array.Empty<V1Condition>(),
                 Condition(ConditionTypes.Suspended, SuspendedCondition.Judge(diagnosis)),
                 Condition(ConditionTypes.Paused, PausedCondition.Judge(diagnosis, plan)),
-                .. FieldsRenamedCondition.Judge(view.Cluster) is { } renamed
-                    ? [Condition(ConditionTypes.FieldsRenamed, renamed)]
-                    : Array.Empty<V1Condition>(),
             ],
         };
         return MemberNumbers.Add(AcceptedSpec.Fit(status), diagnosis);

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Operator.Core;
 using Xunit;
 
 namespace Operator.Tests;
@@ -8,41 +7,6 @@ namespace Operator.Tests;
 public sealed class ChangeTests
 {
     static readonly CrdAdmission Admission = new(cel: true);
-
-    /// <summary>The API server compares with what the present schema shows of the old object.</summary>
-    [Theory]
-    [InlineData(typeof(StoreCluster), """{"bootstrap":{"restore":{"backup":"monday","revision":7}}}""")]
-    [InlineData(
-        typeof(StoreCluster),
-        """
-            {"bootstrap":{"restore":{
-              "from":{"s3":{"bucket":"backups","credentialsSecret":{"name":"a"}}},
-              "clusterId":"cafe"
-            }}}
-            """
-    )]
-    [InlineData(typeof(StoreBackup), """{"cluster":"orders"}""")]
-    [InlineData(typeof(StoreBackupSchedule), """{"cluster":"orders","schedule":"@daily"}""")]
-    [InlineData(typeof(StoreRestore), """{"cluster":"orders","backup":"monday","safetyBackup":false}""")]
-    public void An_object_of_v1alpha1_can_be_written_anew_by_its_present_names(Type kind, string spec)
-    {
-        var schema = (JsonObject)CrdBuilder.Build(kind)["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!;
-        var former = new JsonObject
-        {
-            ["metadata"] = new JsonObject { ["name"] = "orders" },
-            ["spec"] = JsonNode.Parse(spec),
-        };
-        var present = (JsonObject)former.DeepClone();
-        FormerNames.Renew(kind.Name, present);
-        Assert.Empty(
-            CelRules.Errors(
-                schema,
-                StructuralSchema.Filled(schema, present),
-                StructuralSchema.Pruned(schema, former),
-                kind.Name
-            )
-        );
-    }
 
     [Theory]
     [InlineData("""{"from":{"s3":{"bucket":"backups","credentialsSecretRef":{"name":"other"}}}}""", true)]

@@ -32,7 +32,7 @@ public sealed class CrdTests
     {
         var crd = Load();
         var version = crd.Spec.Versions[0];
-        Assert.Equal(["v1beta1", "v1alpha1"], crd.Spec.Versions.Select(one => one.Name));
+        Assert.Equal(["v1beta1"], crd.Spec.Versions.Select(one => one.Name));
         Assert.Equal("storeclusters.storecluster.io", crd.Metadata.Name);
         Assert.Equal(["store"], crd.Spec.Names.ShortNames);
         Assert.NotNull(version.Subresources.Status);

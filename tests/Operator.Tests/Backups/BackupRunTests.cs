@@ -19,7 +19,6 @@ public sealed class BackupRunTests
     [InlineData("no backups", "has no spec.backup")]
     [InlineData("not formed", "has not formed yet")]
     [InlineData("no agents", "no backup agent")]
-    [InlineData("long name", "spec.clusterRef.name is longer than 40 characters")]
     public void What_it_waits_for_is_said(string situation, string words)
     {
         var formed = new World().Formed(3);
@@ -33,8 +32,7 @@ public sealed class BackupRunTests
             ),
             _ => (Cluster(), new Dictionary<MemberName, AgentReport>()),
         };
-        var name = situation == "long name" ? new string('a', 60_000) : "orders";
-        var backup = Backup(null) with { Spec = new StoreBackupSpec { ClusterRef = new() { Name = name } } };
+        var backup = Backup(null) with { Spec = new StoreBackupSpec { ClusterRef = new() { Name = "orders" } } };
         var run = BackupRun.Decide(backup, cluster, agents, World.Now);
         Assert.Equal((StoreBackupStatus.Pending, null), (run.Status.Phase, run.Ask));
         Assert.InRange(run.Status.Message!.Length, 1, 200);

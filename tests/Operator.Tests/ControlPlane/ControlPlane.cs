@@ -133,7 +133,7 @@ public sealed class ControlPlane : IAsyncLifetime
             await Client.CustomObjects.PatchNamespacedCustomObjectAsync(
                 body,
                 "storecluster.io",
-                "v1alpha1",
+                "v1beta1",
                 Namespace,
                 "storeclusters",
                 name
@@ -142,7 +142,7 @@ public sealed class ControlPlane : IAsyncLifetime
             await Client.CustomObjects.PatchNamespacedCustomObjectScaleAsync(
                 body,
                 "storecluster.io",
-                "v1alpha1",
+                "v1beta1",
                 Namespace,
                 "storeclusters",
                 name

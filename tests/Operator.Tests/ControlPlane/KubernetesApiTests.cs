@@ -99,7 +99,7 @@ public sealed class KubernetesApiTests(ControlPlane plane)
         var scale = (System.Text.Json.JsonElement)
             await plane.Client.CustomObjects.GetNamespacedCustomObjectScaleAsync(
                 "storecluster.io",
-                "v1alpha1",
+                "v1beta1",
                 plane.Namespace,
                 "storeclusters",
                 "scaled",

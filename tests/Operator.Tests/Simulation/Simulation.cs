@@ -304,16 +304,12 @@ sealed class Simulation : IDisposable
         }
     }
 
-    /// <summary>With the names that its fields have now, as the operator reads it.</summary>
     public StoreCluster Cluster(string name)
     {
         var stored = table.Get("storeclusters", Key(name))!;
         if (read.TryGetValue(name, out var before) && before.Stored == stored)
             return before.Cluster;
-        var item = stored.DeepClone().AsObject();
-        if (FormerNames.IsIn(JsonSerializer.SerializeToElement(item)))
-            FormerNames.Renew(StoreCluster.KindText, item);
-        var cluster = KubernetesJson.Deserialize<StoreCluster>(item.ToJsonString());
+        var cluster = KubernetesJson.Deserialize<StoreCluster>(stored.ToJsonString());
         read[name] = (stored, cluster);
         return cluster;
     }

@@ -15,35 +15,6 @@ public sealed class KubernetesDayTwoTests(KubernetesDemo demo, ITestOutputHelper
 
     static readonly TimeSpan Soon = TimeSpan.FromMinutes(3);
 
-    [Fact]
-    public async Task A_StoreCluster_of_v1alpha1_serves_and_says_what_to_write_until_it_is_written()
-    {
-        demo.RequireKubernetes();
-        try
-        {
-            await Kubectl.ApplyAsync(
-                $$"""
-                apiVersion: storecluster.io/v1alpha1
-                kind: StoreCluster
-                metadata: {name: {{Name}}, namespace: default}
-                spec: {replicas: 1, deletionPolicy: Delete, storage: {size: 1Gi}, image: {pullPolicy: IfNotPresent} }
-                """
-            );
-            var status = await OperatedCluster.UntilAsync("member that serves", OperatedCluster.Ready, Name);
-            Assert.Equal("True", OperatedCluster.Condition(status, "FieldsRenamed"));
-            await ApplyAsync("");
-            await OperatedCluster.UntilAsync(
-                "status without old names",
-                status => OperatedCluster.Ready(status) && OperatedCluster.Condition(status, "FieldsRenamed") is null,
-                Name
-            );
-        }
-        finally
-        {
-            await DeleteAsync();
-        }
-    }
-
     /// <summary>Under a user id that the image does not know, as on OpenShift.</summary>
     [Fact]
     public async Task Under_a_client_that_writes_a_cluster_of_a_random_user_sleeps_and_moves_to_other_volumes()
