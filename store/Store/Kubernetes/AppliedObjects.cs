@@ -70,6 +70,7 @@ static class AppliedObjects
         foreach (var (change, last) in deleted)
             chosen.Add(change, await BeforeAsync(asked, change, request.To.Revision) ?? last);
         var undefined = await chosen.Definitions.CompleteAsync(asked, chosen.All, request.To);
+        await chosen.ConvertAsync();
         var (unknown, isLarge) = (0, false);
         foreach (var found in chosen.All.OrderBy(OrderOf))
         {
@@ -88,6 +89,11 @@ static class AppliedObjects
         foreach (var (name, key) in chosen.OfUnknownKind)
         {
             Tell(asked, $"Left out, since its kind is newer than this store: {name}. This puts it back as it was:");
+            Tell(asked, $"store restore {ShellWord.Of(key)} --to {request.To.Revision} --raw");
+        }
+        foreach (var (name, key) in chosen.OfUnservedVersion)
+        {
+            Tell(asked, $"Omitted because its version is not served: {name}. To restore it as it was stored, run:");
             Tell(asked, $"store restore {ShellWord.Of(key)} --to {request.To.Revision} --raw");
         }
         if (unknown > 0)

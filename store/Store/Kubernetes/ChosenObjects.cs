@@ -12,9 +12,11 @@ sealed class ChosenObjects(HistoryQuestion asked)
 
     readonly bool withChildren = asked.RangeEnd.IsEmpty || asked.Given.Has("children");
 
+    readonly Dictionary<JsonObject, string> keys = [];
+
     public List<JsonObject> All { get; } = [];
 
-    public NeededDefinitions Definitions { get; } = new();
+    public NeededDefinitions Definitions => field ??= new(keys);
 
     public ClaimedVolumes Volumes { get; } = new(asked);
 
@@ -26,6 +28,9 @@ sealed class ChosenObjects(HistoryQuestion asked)
 
     /// <summary>Of a newer Kubernetes. They are named, and not printed.</summary>
     public List<(string Name, string Key)> OfUnknownKind { get; } = [];
+
+    /// <summary>Stored in a version that is not served and that only the API server can convert.</summary>
+    public List<(string Name, string Key)> OfUnservedVersion { get; } = [];
 
     public int Changed => All.Count(changed.Contains);
 
@@ -62,15 +67,33 @@ sealed class ChosenObjects(HistoryQuestion asked)
         // kubectl would apply what is left of it: a name.
         if (KubernetesObject.IsOfUnknownKind(found))
         {
-            OfUnknownKind.Add(($"{found["kind"]} {found["metadata"]?["name"]}", change.Key.ToStringUtf8()));
+            OfUnknownKind.Add((NameOf(found), change.Key.ToStringUtf8()));
             return;
         }
         if (isLeaving)
             leaving.Add(found);
         All.Add(found);
+        keys[found] = change.Key.ToStringUtf8();
         Definitions.Add(change, found);
         Volumes.Add(change, found);
     }
+
+    /// <summary>Converts every object to a served version, and moves those that cannot be converted to
+    /// <see cref="OfUnservedVersion"/>.</summary>
+    public async Task ConvertAsync()
+    {
+        var versions = new ServedVersions(asked, Definitions);
+        HashSet<JsonObject> unserved = [];
+        foreach (var found in All)
+            if (!await versions.TryConvertAsync(found))
+            {
+                unserved.Add(found);
+                OfUnservedVersion.Add(($"{NameOf(found)} ({found["apiVersion"]})", keys[found]));
+            }
+        All.RemoveAll(unserved.Contains);
+    }
+
+    static string NameOf(JsonObject found) => $"{found["kind"]} {found["metadata"]?["name"]}";
 
     public static bool IsBeingDeleted(JsonObject found) => found["metadata"]?["deletionTimestamp"] is not null;
 

@@ -4,12 +4,15 @@ using Store.Protocol.History;
 namespace Store;
 
 /// <summary>The definitions of the custom resources that are put back: without theirs nobody takes them.</summary>
-sealed class NeededDefinitions
+/// <param name="keys">The key of each restored object; receives those of the definitions that are added.</param>
+sealed class NeededDefinitions(Dictionary<JsonObject, string> keys)
 {
     const string Folder = "/registry/apiextensions.k8s.io/customresourcedefinitions/";
 
     /// <summary>By their names, such as things.example.com.</summary>
     readonly Dictionary<string, List<JsonObject>> users = new(StringComparer.Ordinal);
+
+    readonly Dictionary<JsonObject, JsonObject> definitions = [];
 
     /// <summary>Some are put back themselves.</summary>
     public bool AreNew { get; private set; }
@@ -37,31 +40,33 @@ sealed class NeededDefinitions
     /// <returns>The names of definitions that were not there then, either.</returns>
     public async Task<IReadOnlyList<string>> CompleteAsync(HistoryQuestion asked, List<JsonObject> objects, Moment then)
     {
-        var putBack = objects
+        var restored = objects
             .Where(found => found["kind"]!.ToString() == "CustomResourceDefinition")
-            .Select(found => found["metadata"]!["name"]!.ToString())
-            .ToHashSet(StringComparer.Ordinal);
+            .ToLookup(found => found["metadata"]!["name"]!.ToString(), StringComparer.Ordinal);
         List<string> missing = [];
-        foreach (var (name, ofIt) in users)
+        foreach (var (name, resources) in users)
         {
-            if (
-                !putBack.Contains(name)
-                && (await StoredObject.ReadAsync(asked, Folder + name, null)).Content is not null
-            )
-                continue;
-            if (putBack.Contains(name))
-                AreNew = true;
-            else if ((await StoredObject.ReadAsync(asked, Folder + name, then)).Content is { } definition)
+            var definition = restored[name].FirstOrDefault();
+            AreNew |= definition is not null;
+            definition ??= (await StoredObject.ReadAsync(asked, Folder + name, null)).Content;
+            if (definition is null && (await StoredObject.ReadAsync(asked, Folder + name, then)).Content is { } former)
             {
-                objects.Add(definition);
+                objects.Add(definition = former);
+                keys[former] = Folder + name;
                 AreNew = true;
             }
+            if (definition is not null)
+                resources.ForEach(resource => definitions[resource] = definition);
             else
             {
                 missing.Add(name);
-                objects.RemoveAll(ofIt.Contains);
+                objects.RemoveAll(resources.Contains);
             }
         }
         return missing;
     }
+
+    /// <summary>Returns the definition that applies to a custom resource after the restore, or null for a built-in
+    /// kind. Valid after <see cref="CompleteAsync"/>.</summary>
+    public JsonObject? Of(JsonObject found) => definitions.GetValueOrDefault(found);
 }

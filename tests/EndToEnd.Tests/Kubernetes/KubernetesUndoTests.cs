@@ -66,6 +66,49 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
         spec: {apple: 2}
         """;
 
+    /// <summary>Kinds that some supported Kubernetes stores in a version that it does not serve.</summary>
+    const string ClusterScoped = """
+        apiVersion: apiextensions.k8s.io/v1
+        kind: CustomResourceDefinition
+        metadata: {name: rates.shop.example, labels: {undo: "yes"} }
+        spec:
+          group: shop.example
+          scope: Cluster
+          names: {kind: Rate, plural: rates}
+          conversion:
+            strategy: Webhook
+            webhook: {conversionReviewVersions: [v1], clientConfig: {url: "https://127.0.0.1:1/convert"} }
+          versions:
+            - name: v1
+              served: true
+              storage: true
+              subresources: {status: {} }
+              selectableFields: [{jsonPath: .currency}]
+              additionalPrinterColumns: [{name: Currency, type: string, jsonPath: .currency}]
+              schema: {openAPIV3Schema: {type: object, properties: {currency: {type: string} } } }
+        ---
+        apiVersion: apiregistration.k8s.io/v1
+        kind: APIService
+        metadata: {name: v1.local.example, labels: {undo: "yes"} }
+        spec: {group: local.example, version: v1, groupPriorityMinimum: 100, versionPriority: 100}
+        ---
+        apiVersion: storage.k8s.io/v1
+        kind: VolumeAttributesClass
+        metadata: {name: fast, labels: {undo: "yes"} }
+        driverName: disk.example
+        parameters: {iops: "3000"}
+        ---
+        apiVersion: networking.k8s.io/v1
+        kind: ServiceCIDR
+        metadata: {name: more, labels: {undo: "yes"} }
+        spec: {cidrs: [192.0.2.0/24]}
+        ---
+        apiVersion: resource.k8s.io/v1
+        kind: DeviceClass
+        metadata: {name: gpu, labels: {undo: "yes"} }
+        spec: {selectors: [{cel: {expression: "device.driver == 'gpu.example'"} }]}
+        """;
+
     static readonly TimeSpan Soon = TimeSpan.FromMinutes(2);
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -90,6 +133,7 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
             {
                 agent.Kill(entireProcessTree: true);
             }
+            await ClusterScopedObjectsComeBackAsync(store[0]);
         }
         finally
         {
@@ -127,6 +171,21 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
         await UntilAsync($"set -o pipefail; {restore} | kubectl apply -f -");
         await WorksAsync();
         output.WriteLine($"from {source}: it works {clock.Elapsed.TotalSeconds:0} s after the command");
+    }
+
+    static async Task ClusterScopedObjectsComeBackAsync(MemberProcess member)
+    {
+        const string Content = "jsonpath='{.items[*].spec}{.items[*].parameters}'";
+        await ShellAsync("kubectl apply -f -", ClusterScoped);
+        var original = await ShellAsync($"kubectl get -f - -o {Content}", ClusterScoped);
+        var before = await RevisionAsync(member);
+        await ShellAsync("kubectl delete -f -", ClusterScoped);
+        var restore = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Binaries.Store} restore /registry/ --to {before} --only-deleted --endpoints {member.ClientUrl}"
+        );
+        await ShellAsync($"set -o pipefail; {restore} | kubectl apply -l undo=yes -f -");
+        Assert.Equal(original, await ShellAsync($"kubectl get -f - -o {Content}", ClusterScoped));
     }
 
     static async Task WorksAsync()

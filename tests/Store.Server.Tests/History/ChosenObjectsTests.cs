@@ -149,6 +149,67 @@ public sealed class ChosenObjectsTests : KubernetesObjects
         Assert.Equal(["v1.metrics"], NamesIn(await RunAsync("restore", Folder, "--to", $"{then}")));
     }
 
+    [Fact]
+    public async Task A_prerelease_version_is_kept_only_while_it_is_served()
+    {
+        const string written = "'managedFields':[{'apiVersion':'storage.k8s.io/v1'}]";
+        await PutAsync("servicecidrs/a", "ServiceCIDR", "", "'spec':{'cidrs':[]}", "networking.k8s.io/v1beta1");
+        await PutAsync("volumeattributesclasses/b", "VolumeAttributesClass", "", "", "storage.k8s.io/v1beta1");
+        var then = await PutAsync("csidrivers/c", "CSIDriver", written, "", "storage.k8s.io/v1beta1");
+        await DeleteAllAsync();
+        await PutAsync("apiregistration.k8s.io/apiservices/v1beta1.storage.k8s.io", "APIService");
+        Assert.Equal(
+            ["storage.k8s.io/v1", "networking.k8s.io/v1", "storage.k8s.io/v1beta1"],
+            VersionsIn(await RunAsync("restore", Folder, "--to", $"{then}"))
+        );
+    }
+
+    [Fact]
+    public async Task An_object_whose_schema_changed_is_omitted_with_the_command_that_restores_it()
+    {
+        const string backend = "'spec':{'rules':[{'http':{'paths':[{'backend':{'serviceName':'web'}}]}}]}";
+        await PutAsync(
+            "poddisruptionbudgets/shop/b",
+            "PodDisruptionBudget",
+            "",
+            "'spec':{'selector':{}}",
+            "policy/v1beta1"
+        );
+        var then = await PutAsync("ingress/shop/web", "Ingress", "", backend, "networking.k8s.io/v1beta1");
+        await DeleteAllAsync();
+        var printed = await RunAsync("restore", Folder, "--to", $"{then}");
+        Assert.Empty(NamesIn(printed));
+        foreach (var key in new[] { "ingress/shop/web", "poddisruptionbudgets/shop/b" })
+            Assert.Contains($"# store restore /registry/{key} --to {then} --raw\n", printed, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("None", "example.com/v2")]
+    [InlineData("Webhook", null)]
+    public async Task A_custom_resource_of_an_unserved_version_follows_its_conversion_strategy(
+        string strategy,
+        string? expected
+    )
+    {
+        var then = await PutAsync("example.com/things/shop/t", "Thing", "", "", "example.com/v1");
+        await DeleteAllAsync();
+        await PutAsync(
+            "apiextensions.k8s.io/customresourcedefinitions/things.example.com",
+            "CustomResourceDefinition",
+            "",
+            $"'spec':{{'conversion':{{'strategy':'{strategy}'}},"
+                + "'versions':[{'name':'v1','served':false},{'name':'v2','served':true,'storage':true}]}",
+            "apiextensions.k8s.io/v1beta1"
+        );
+        Assert.Equal(expected, VersionsIn(await RunAsync("restore", Folder, "--to", $"{then}")).SingleOrDefault());
+    }
+
+    static IEnumerable<string> VersionsIn(string printed) =>
+        printed
+            .Split('\n')
+            .Where(line => line.StartsWith("apiVersion: ", StringComparison.Ordinal))
+            .Select(line => line["apiVersion: ".Length..]);
+
     static IEnumerable<string> NamesIn(string printed) =>
         printed
             .Split('\n')
