@@ -59,10 +59,10 @@ public sealed class KubernetesDemo : IAsyncLifetime
     }
 
     /// <summary>Where this process reaches the StoreCluster's client Service.</summary>
-    internal async Task<string> ClientEndpointAsync(string name)
+    internal async Task<ClientEndpoint> ClientEndpointAsync(string name)
     {
         RequireKubernetes();
-        return await kubernetes!.EndpointAsync(name);
+        return await ClientEndpoint.OpenAsync(name, await kubernetes!.EndpointAsync(name));
     }
 
     public async ValueTask DisposeAsync()

@@ -234,7 +234,8 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
         );
     }
 
-    static Task<long> RevisionAsync(MemberProcess member) => BackedUpKeys.RevisionAsync(member.ClientUrl);
+    static Task<long> RevisionAsync(MemberProcess member) =>
+        BackedUpKeys.RevisionAsync(new ClientEndpoint(member.ClientUrl, "localhost", null));
 
     static Task UntilAsync(string line, string? input = null) =>
         Kubectl.UntilAsync(

@@ -6,19 +6,19 @@ namespace EndToEnd.Tests;
 /// <summary>The few keys that tests of backups write, and how far they are backed up.</summary>
 static class BackedUpKeys
 {
-    public static async Task WriteAsync(string endpoint, string value)
+    public static async Task WriteAsync(ClientEndpoint endpoint, string value)
     {
         for (var key = 0; key < 8; key++)
-            (await Etcdctl.RunAsync("3.5", endpoint, ["put", $"key-{key}", $"{value} {key}"])).Succeeded();
-        (await Etcdctl.RunAsync("3.5", endpoint, ["put", value, value])).Succeeded();
+            (await endpoint.EtcdctlAsync(["put", $"key-{key}", $"{value} {key}"])).Succeeded();
+        (await endpoint.EtcdctlAsync(["put", value, value])).Succeeded();
     }
 
-    public static async Task<string> ReadAllAsync(string endpoint) =>
-        (await Etcdctl.RunAsync("3.5", endpoint, ["get", "", "--prefix"])).Succeeded().Output;
+    public static async Task<string> ReadAllAsync(ClientEndpoint endpoint) =>
+        (await endpoint.EtcdctlAsync(["get", "", "--prefix"])).Succeeded().Output;
 
-    public static async Task<long> RevisionAsync(string endpoint)
+    public static async Task<long> RevisionAsync(ClientEndpoint endpoint)
     {
-        var answer = (await Etcdctl.RunAsync("3.5", endpoint, ["get", "none", "-w", "json"])).Succeeded().Output;
+        var answer = (await endpoint.EtcdctlAsync(["get", "none", "-w", "json"])).Succeeded().Output;
         return long.Parse(
             JsonDocument.Parse(answer).RootElement.GetProperty("header").GetProperty("revision").ToString(),
             CultureInfo.InvariantCulture
@@ -27,7 +27,7 @@ static class BackedUpKeys
 
     /// <summary>Until all that was written can be restored: a write is of the moment at which an agent has
     /// it.</summary>
-    public static async Task BackedUpAsync(string cluster, string endpoint, TimeSpan within)
+    public static async Task BackedUpAsync(string cluster, ClientEndpoint endpoint, TimeSpan within)
     {
         var revision = await RevisionAsync(endpoint);
         await Kubectl.UntilAsync(

@@ -94,7 +94,7 @@ public sealed class KubernetesAuthTests(KubernetesDemo demo)
             );
             Assert.Contains(
                 "hello",
-                (await Etcdctl.RunAsync("3.5", endpoint, ["get", "greeting"])).Succeeded().Output,
+                (await endpoint.EtcdctlAsync(["get", "greeting"])).Succeeded().Output,
                 StringComparison.Ordinal
             );
             Assert.DoesNotContain(
@@ -146,22 +146,20 @@ public sealed class KubernetesAuthTests(KubernetesDemo demo)
             Name
         );
 
-    static async Task<string> RefusedAsync(string endpoint, params string[] arguments)
+    static async Task<string> RefusedAsync(ClientEndpoint endpoint, params string[] arguments)
     {
-        var result = await Etcdctl.RunAsync("3.5", endpoint, arguments);
+        var result = await endpoint.EtcdctlAsync(arguments);
         Assert.NotEqual(0, result.ExitCode);
         return result.Error + result.Output;
     }
 
-    static async Task<string> AsRootAsync(string endpoint, string password, params string[] arguments) =>
-        (await Etcdctl.RunAsync("3.5", endpoint, ["--user", $"root:{password}", .. arguments])).Succeeded().Output;
+    static async Task<string> AsRootAsync(ClientEndpoint endpoint, string password, params string[] arguments) =>
+        (await endpoint.EtcdctlAsync(["--user", $"root:{password}", .. arguments])).Succeeded().Output;
 
-    static async Task LetInAsync(string endpoint, string password)
+    static async Task LetInAsync(ClientEndpoint endpoint, string password)
     {
         var deadline = DateTime.UtcNow + Soon;
-        while (
-            (await Etcdctl.RunAsync("3.5", endpoint, ["--user", $"root:{password}", "get", "greeting"])).ExitCode != 0
-        )
+        while ((await endpoint.EtcdctlAsync(["--user", $"root:{password}", "get", "greeting"])).ExitCode != 0)
             Assert.True(DateTime.UtcNow < deadline, $"root is not let in with the password {password}");
     }
 }

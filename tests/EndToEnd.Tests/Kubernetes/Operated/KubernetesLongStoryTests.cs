@@ -88,7 +88,7 @@ public sealed class KubernetesLongStoryTests(KubernetesDemo demo, ITestOutputHel
         await Kubectl.RunAsync("delete", "storecluster", Name, $"--cascade={cascade}", "--timeout=120s");
         await ApplyAsync();
         await ServingAsync();
-        client.MoveTo(await demo.ClientEndpointAsync(Name));
+        client.MoveTo((await demo.ClientEndpointAsync(Name)).Url);
     }
 
     /// <summary>The pod waits, and its volume with it.</summary>

@@ -214,8 +214,9 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, OperatedCluster c
 
     /// <summary>Asks the member's new pods again and again, without a quorum's consent. One with an empty disk must not
     /// answer.</summary>
-    static async Task<int> CountEmptyAnswersAsync(string member, string formerPod, CancellationToken stop)
+    async Task<int> CountEmptyAnswersAsync(string member, string formerPod, CancellationToken stop)
     {
+        var endpoint = await demo.ClientEndpointAsync(OperatedCluster.Name);
         var answers = 0;
         while (!stop.IsCancellationRequested)
         {
@@ -230,16 +231,19 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, OperatedCluster c
                 pod.ExitCode == 0
                 && pod.Output.Split(' ') is [var uid, { Length: > 0 } address]
                 && uid != formerPod
-                && await AnswersAsync(address)
+                && await AnswersAsync(endpoint.AtPod(address))
             )
                 answers++;
         }
         return answers;
     }
 
-    static async Task<bool> AnswersAsync(string address)
+    static async Task<bool> AnswersAsync(ClientEndpoint member)
     {
-        using var channel = GrpcChannel.ForAddress($"http://{address}:2379");
+        using var channel = GrpcChannel.ForAddress(
+            member.Url,
+            new() { HttpHandler = member.Dial(), DisposeHttpClient = true }
+        );
         try
         {
             var request = new RangeRequest { Key = ByteString.CopyFromUtf8("w/"), Serializable = true };

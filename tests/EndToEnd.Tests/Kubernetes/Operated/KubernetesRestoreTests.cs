@@ -30,7 +30,7 @@ public sealed class KubernetesRestoreTests(KubernetesDemo demo, ITestOutputHelpe
             await BackedUpKeys.BackedUpAsync(Name, endpoint, Soon);
             var (earlier, moment) = (await BackedUpKeys.ReadAllAsync(endpoint), DateTimeOffset.UtcNow);
             await BackedUpKeys.WriteAsync(endpoint, "second");
-            (await Etcdctl.RunAsync("3.5", endpoint, ["del", "key-3"])).Succeeded();
+            (await endpoint.EtcdctlAsync(["del", "key-3"])).Succeeded();
             var revision = await BackedUpKeys.RevisionAsync(endpoint);
 
             var confirmed = await ConfirmAsync(moment);
@@ -51,7 +51,7 @@ public sealed class KubernetesRestoreTests(KubernetesDemo demo, ITestOutputHelpe
                 (await demo.ClientEndpointAsync(Name), await BackedUpKeys.ReadAllAsync(endpoint))
             );
             Assert.InRange(await BackedUpKeys.RevisionAsync(endpoint), revision + 1_000_000_000, long.MaxValue);
-            var watch = await Etcdctl.RunAsync("3.5", endpoint, ["watch", "key-3", $"--rev={revision}"], patience: 10);
+            var watch = await endpoint.EtcdctlAsync(["watch", "key-3", $"--rev={revision}"], patience: 10);
             Assert.Contains(
                 "required revision has been compacted",
                 watch.Output + watch.Error,

@@ -71,16 +71,6 @@ public sealed class KubernetesSampleTests(KubernetesDemo demo)
         try
         {
             await Kubectl.RunAsync("create", "namespace", Production);
-            // As the chart's rbac.secretNamespaces would.
-            await Kubectl.RunAsync(
-                "create",
-                "rolebinding",
-                "store-operator-secrets",
-                "--clusterrole=store-operator-secrets",
-                "--serviceaccount=store-system:store-operator",
-                "--namespace",
-                Production
-            );
             await Kubectl.ApplyAsync(sample);
             await OperatedCluster.UntilAsync(
                 "three members that serve and are backed up",

@@ -53,7 +53,7 @@ public sealed class KubernetesTlsTests(KubernetesDemo demo, ITestOutputHelper ou
 
     async Task ReplaceUnderWritesAsync()
     {
-        var endpoint = new Uri(await demo.ClientEndpointAsync(Name));
+        var endpoint = new Uri((await demo.ClientEndpointAsync(Name)).Url);
         await using var files = await SecretFiles.OpenAsync($"{Name}-client-tls");
         // A connection of TLS takes its time on a busy machine.
         await using var client = new WritingClient(

@@ -37,6 +37,9 @@ sealed class WritingClient : IAsyncDisposable
         writing = Task.Run(WriteAsync);
     }
 
+    public WritingClient(ClientEndpoint endpoint)
+        : this(endpoint.Url, endpoint.Dial) { }
+
     public int Acknowledged => acknowledged.Count;
 
     /// <summary>Writes that were not acknowledged.</summary>
