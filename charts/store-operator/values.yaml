@@ -56,29 +56,16 @@ rbac:
   # Namespaces in which the operator may write. It reads in all of them, and looks after StoreClusters in these alone. All when empty.
   writeNamespaces: []
 
-# What StoreClusters may ask for. A * at the end of an entry stands for whatever follows. See operator/docs/SECURITY.md.
+# Protects other namespaces; see operator/docs/SECURITY.md. A trailing * in an issuer or URL matches any suffix.
 limits:
-  # Images beside that of defaults.storeImage. All when empty, but a store of another one sees no Secret.
-  images: []
-  # More kinds of podTemplate's volumes, such as csi.
-  volumes: []
-  # ServiceAccounts of pods; only "default" when empty.
-  serviceAccounts: []
-  # PriorityClasses of members' pods; all but Kubernetes' own (system-*) when empty.
-  priorityClasses: []
-  # Annotations and labels that are allowed though they can give names, addresses or rights of others, such as metallb.io/*.
-  annotations: []
-  # Issuers of cert-manager as KIND/NAME, for certificates that clients see (all when empty) and for those between members (Issuer/* when empty).
+  # Cluster-scoped cert-manager issuers, as KIND/NAME, for client-facing certificates. All when empty.
   issuers: []
+  # The same for peer certificates. None when empty.
   peerIssuers: []
-  # Names in certificates of cert-manager; all but those of other namespaces when empty.
+  # Names that may be requested from those issuers. All except those of other namespaces when empty.
   dnsSuffixes: []
-  # Snapshots that StoreClusters may begin with, such as https://files.internal/*; all on hosts with a public address when empty.
+  # Bootstrap snapshots that may be on a private address, such as https://files.internal/*.
   snapshotUrls: []
-  # Client URLs of etcds that StoreClusters may copy, such as https://etcd-*; all when empty.
-  etcdEndpoints: []
-  # Let containers of podTemplate leave Kubernetes' restricted profile.
-  unrestrictedPods: false
 
 networkPolicies:
   # Keep a NetworkPolicy for each StoreCluster.

@@ -62,7 +62,7 @@ spec:
             - --monitoring-namespaces={{ join "," . }}
             {{- end }}
             {{- $limits := .Values.limits | default dict }}
-            {{- range $flag, $names := dict "images" $limits.images "volumes" $limits.volumes "service-accounts" $limits.serviceAccounts "priority-classes" $limits.priorityClasses "annotations" $limits.annotations "issuers" $limits.issuers "peer-issuers" $limits.peerIssuers "dns-suffixes" $limits.dnsSuffixes "snapshot-urls" $limits.snapshotUrls "etcd-endpoints" $limits.etcdEndpoints }}
+            {{- range $flag, $names := dict "issuers" $limits.issuers "peer-issuers" $limits.peerIssuers "dns-suffixes" $limits.dnsSuffixes "snapshot-urls" $limits.snapshotUrls }}
             {{- if $names }}
             - --allowed-{{ $flag }}={{ join "," $names }}
             {{- end }}
@@ -70,7 +70,6 @@ spec:
             {{- if include "store-operator.platformUsers" . }}
             - --platform-users=true
             {{- end }}
-            - --unrestricted-pods={{ $limits.unrestrictedPods | default false }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -13,7 +13,7 @@ sealed record OperatorOptions
 
     /// <summary>Whether /metrics asks who reads it: see <see cref="MetricsGate"/>.</summary>
     public bool MetricsNeedToken { get; init; }
-    public TenantLimits Limits { get; init; } = TenantLimits.Default;
+    public PlatformPolicy Platform { get; init; } = new() { PeerIssuers = [] };
 
     public IReadOnlyList<string> WatchNamespaces { get; init; } = [];
     public string DefaultImage { get; init; } = "";
@@ -51,28 +51,19 @@ sealed record OperatorOptions
           --monitoring-namespaces=A    where Prometheus is; pods labelled
                                        app.kubernetes.io/name=prometheus when empty
 
-        What StoreClusters may ask for; a * at the end of an entry stands for whatever follows:
-          --allowed-images=A,B/*       images beside the default one's repository; all when empty,
-                                       but only those see Secrets
-          --allowed-volumes=csi        more kinds of podTemplate's volumes than configMap, downwardAPI, emptyDir,
-                                       ephemeral, persistentVolumeClaim, projected (without tokens) and secret
-          --allowed-service-accounts=default
-          --allowed-priority-classes=A,B
-                                       of members' pods; all but Kubernetes' own (system-*) when empty
-          --allowed-annotations=A,B/*  annotations and labels that can give names, addresses or rights
-                                       of others; none when empty
-          --allowed-issuers=KIND/NAME, --allowed-peer-issuers=Issuer/*
-                                       of cert-manager, for certificates shown to clients (all when empty)
-                                       and between members
-          --allowed-dns-suffixes=A,B   names in certificates of cert-manager; all but other namespaces' when empty
+        Protection of other namespaces; a trailing * in an issuer or URL matches any suffix:
+          --allowed-issuers=KIND/NAME  cluster-scoped cert-manager issuers for client-facing certificates;
+                                       all when empty
+          --allowed-peer-issuers=KIND/NAME
+                                       the same for peer certificates; none when empty
+          --allowed-dns-suffixes=A,B   names that may be requested from those issuers;
+                                       all except other namespaces' when empty
           --allowed-snapshot-urls=A,B/*
-                                       that StoreClusters may begin with, on whatever host;
-                                       all on hosts with a public address when empty
-          --allowed-etcd-endpoints=A,B*
-                                       that StoreClusters may copy an etcd from (all when empty)
-          --platform-users=false       leave the user of pods to the platform where a spec names none,
-                                       as OpenShift wants it
-          --unrestricted-pods=false    let podTemplate's containers leave Kubernetes' restricted profile
+                                       bootstrap snapshots that may be on a private address
+
+        Platform:
+          --platform-users=false       let the platform assign the user and group IDs of pods,
+                                       as OpenShift requires
 
         Commands:
           store-operator crds [FOLDER...]  writes the CustomResourceDefinitions
@@ -119,7 +110,7 @@ sealed record OperatorOptions
             .SelectMany(line => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
             .FirstOrDefault(entry => entry.StartsWith(services, StringComparison.Ordinal))
             ?[services.Length..].TrimEnd('.');
-        return domain is { Length: > 0 } ? this with { Limits = Limits with { ClusterDomain = domain } } : this;
+        return domain is { Length: > 0 } ? this with { Platform = Platform with { ClusterDomain = domain } } : this;
     }
 
     static readonly string[] Flags =
@@ -138,18 +129,11 @@ sealed record OperatorOptions
         "metrics-need-token",
         "network-policies",
         "monitoring-namespaces",
-        "allowed-images",
-        "allowed-volumes",
-        "allowed-service-accounts",
-        "allowed-priority-classes",
-        "allowed-annotations",
         "allowed-issuers",
         "allowed-peer-issuers",
         "allowed-dns-suffixes",
         "allowed-snapshot-urls",
-        "allowed-etcd-endpoints",
         "platform-users",
-        "unrestricted-pods",
     ];
 
     static OperatorOptions? Set(OperatorOptions options, string name, string value) =>
@@ -189,24 +173,17 @@ sealed record OperatorOptions
                 : null,
             "network-policies" => bool.TryParse(value, out var keep) ? options with { NetworkPolicies = keep } : null,
             "monitoring-namespaces" => options with { MonitoringNamespaces = List(value) },
-            _ => Limit(options.Limits, name, value) is { } limits ? options with { Limits = limits } : null,
+            _ => Set(options.Platform, name, value) is { } platform ? options with { Platform = platform } : null,
         };
 
-    static TenantLimits? Limit(TenantLimits limits, string name, string value) =>
+    static PlatformPolicy? Set(PlatformPolicy platform, string name, string value) =>
         name switch
         {
-            "allowed-images" => limits with { Images = Some(value) },
-            "allowed-volumes" => limits with { Volumes = [.. TenantLimits.Profile.Volumes, .. List(value)] },
-            "allowed-service-accounts" => limits with { ServiceAccounts = List(value) },
-            "allowed-priority-classes" => limits with { PriorityClasses = Some(value) },
-            "allowed-annotations" => limits with { Annotations = List(value) },
-            "allowed-issuers" => limits with { Issuers = Some(value) },
-            "allowed-peer-issuers" => limits with { PeerIssuers = List(value) },
-            "allowed-dns-suffixes" => limits with { DnsSuffixes = Some(value) },
-            "allowed-snapshot-urls" => limits with { SnapshotUrls = Some(value) },
-            "allowed-etcd-endpoints" => limits with { EtcdEndpoints = Some(value) },
-            "platform-users" => bool.TryParse(value, out var users) ? limits with { PlatformUsers = users } : null,
-            "unrestricted-pods" => bool.TryParse(value, out var free) ? limits with { UnrestrictedPods = free } : null,
+            "allowed-issuers" => platform with { Issuers = Some(value) },
+            "allowed-peer-issuers" => platform with { PeerIssuers = List(value) },
+            "allowed-dns-suffixes" => platform with { DnsSuffixes = Some(value) },
+            "allowed-snapshot-urls" => platform with { SnapshotUrls = List(value) },
+            "platform-users" => bool.TryParse(value, out var users) ? platform with { PlatformUsers = users } : null,
             _ => null,
         };
 

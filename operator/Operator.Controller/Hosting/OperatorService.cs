@@ -136,7 +136,7 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
                 new HandshakeProbe(MemberDialing.Open),
                 options.DefaultImage,
                 time,
-                options.Limits,
+                options.Platform,
                 options.NetworkPolicies ? new Neighbours(options.OwnNamespace, options.MonitoringNamespaces) : null
             ),
             new Executor(

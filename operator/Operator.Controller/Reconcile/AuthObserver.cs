@@ -222,8 +222,6 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
         var cluster = view.Cluster;
         if (cluster.Spec.Auth?.RootSecret is not { } wanted)
             return (null, null);
-        if (SecretGuard.Silence(view) is { } objection)
-            return (new RootSecret(null, "MembersUntrusted", objection), null);
         var answer = await ReadAsync(cluster, wanted.Name, cancellation);
         return answer.Error is { NotFound: false } error
             ? (RootSecret.Unreadable(wanted, cluster.Metadata.NamespaceProperty, error.ToString()), null)

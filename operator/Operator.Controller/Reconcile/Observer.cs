@@ -5,7 +5,6 @@ using Operator.Core;
 namespace Operator.Controller;
 
 /// <summary>Gathers one <see cref="ClusterView"/>: the caches, and what the members answer now.</summary>
-/// <param name="limits">Kubernetes' restricted profile when null.</param>
 /// <param name="neighbours">Null where no NetworkPolicies are kept.</param>
 sealed class Observer(
     KubeApi api,
@@ -16,7 +15,7 @@ sealed class Observer(
     HandshakeProbe handshakes,
     string defaultImage,
     TimeProvider time,
-    TenantLimits? limits = null,
+    PlatformPolicy platform,
     Neighbours? neighbours = null
 )
 {
@@ -29,7 +28,7 @@ sealed class Observer(
     public async Task<ClusterView> ObserveAsync(StoreCluster cluster, CancellationToken cancellation)
     {
         var key = ObjectCache<StoreCluster>.KeyOf(cluster);
-        cluster = (limits ?? TenantLimits.Profile).Fit(cluster);
+        cluster = platform.Fit(cluster);
         var pods = caches.MembersPods(key);
         var (claims, unlabelled) = cluster.Status?.ClusterToken is null
             ? await ClaimsNowAsync(key, cancellation)
@@ -58,7 +57,7 @@ sealed class Observer(
                 Budgets = caches.Budgets.OwnedBy(key),
                 NetworkPolicies = caches.NetworkPolicies.OwnedBy(key),
                 Neighbours = neighbours,
-                Limits = limits ?? TenantLimits.Profile,
+                Platform = platform,
                 Unreadable = caches.UnreadableOf(key),
                 RestoreBackup = cluster.Spec.Bootstrap?.Restore?.Backup is { } backup
                     ? caches.Backups.Get(new ObjectKey(key.Namespace, backup))

@@ -87,5 +87,5 @@ public static class AcceptedSpec
                 written.WhenScaled == RetentionPolicySpec.Delete ? accepted.WhenScaled : RetentionPolicySpec.Retain,
         };
 
-    static string? Mistake(ClusterView view) => SpecValidation.Check(view.Cluster) ?? view.Limits.Check(view);
+    static string? Mistake(ClusterView view) => SpecValidation.Check(view.Cluster) ?? view.Platform.Check(view);
 }

@@ -110,9 +110,8 @@ public sealed record PodSpec
     [JsonPropertyName("containers")]
     [Doc(
         "The container named store is the store's own: its env and volumeMounts are added to what the operator"
-            + " sets. Others run beside it, as in a pod, such as name: tail and image: registry.example/tail:1. One"
-            + " that reads a Secret needs an image that whoever installed the operator allows (--allowed-images, the"
-            + " chart's limits.images). The names backup-agent, migrate and restore are taken. To read the store's log"
+            + " sets. Others run beside it, as in a pod, such as name: tail and image: registry.example/tail:1."
+            + " The names backup-agent, migrate and restore are taken. To read the store's log"
             + " in one of them, set server.extraArgs to --log-outputs=stderr,/logs/store.log, make a volume logs with"
             + " emptyDir: {}, and give both containers volumeMounts with name: logs and mountPath: /logs. Others than"
             + " the store may only read there: give yours readOnly: true. The example storecluster-pods.yaml has it"

@@ -68,7 +68,13 @@ static class PodTemplateValidation
         if (
             pod
                 .Sidecars.Concat(pod.InitContainers ?? [])
-                .FirstOrDefault(container => SecretGuard.Own.Contains(container.Name)) is
+                .FirstOrDefault(container =>
+                    container.Name
+                        is PodSpec.Store
+                            or AgentContainer.Name
+                            or RestoreContainer.Name
+                            or EtcdCopyContainer.Name
+                ) is
             { } taken
         )
             return $"spec.podTemplate.spec has a container named {taken.Name}, which is the operator's own; choose"

@@ -33,9 +33,7 @@ public sealed record StoreClusterSpec
     [JsonPropertyName("image")]
     [Doc(
         "The store's image, such as registry.example/store:1.4.0 or registry.example/store@sha256:..."
-            + " (imageName in CloudNativePG). The operator's default image when absent. An image of another"
-            + " repository than the default's sees no Secret, so that backup with Secrets is refused, unless whoever"
-            + " installed the operator allows it (--allowed-images, the chart's limits.images)."
+            + " (imageName in CloudNativePG). The operator's default image when absent."
     )]
     [Pattern(Patterns.Image, "registry.example/store:1.4.0", MaxLength = 512)]
     public string? Image { get; init; }
@@ -95,11 +93,7 @@ public sealed record StoreClusterSpec
     public TlsSpec? Tls { get; init; }
 
     [JsonPropertyName("backup")]
-    [Doc(
-        "Backups, taken by an agent in each member's pod. None when absent. With Secrets and an image of your"
-            + " own registry, whoever installed the operator has to allow that image (--allowed-images, the chart's"
-            + " limits.images)."
-    )]
+    [Doc("Backups, taken by an agent in each member's pod. None when absent.")]
     public BackupSpec? Backup { get; init; }
 
     [JsonPropertyName("spread")]

@@ -24,12 +24,12 @@ static class RestoreContainer
         Ticket ticket,
         string clusterToken,
         string image,
-        TenantLimits limits
+        PlatformPolicy platform
     )
     {
         if (ticket.Kind != TicketKind.Form || Wanted(cluster) is not { } restore)
             return null;
-        var mounts = RestoreMounts.Of(Name, restore, limits);
+        var mounts = RestoreMounts.Of(Name, restore, platform);
         return new V1Container
         {
             Name = Name,
@@ -63,7 +63,7 @@ static class RestoreContainer
 
     public static IEnumerable<V1Volume> Volumes(StoreCluster cluster, Ticket ticket) =>
         ticket.Kind == TicketKind.Form && Wanted(cluster) is { } restore
-            ? RestoreMounts.Of(Name, restore, TenantLimits.Profile).Volumes
+            ? RestoreMounts.Of(Name, restore, new PlatformPolicy()).Volumes
             : [];
 
     /// <summary>A StoreBackup's name was resolved before the first object was made.</summary>

@@ -15,10 +15,10 @@ sealed record RestoreMounts(
     const string Scratch = "--scratch-dir=/data/restore";
 
     /// <param name="name">What names of volumes begin with.</param>
-    public static RestoreMounts Of(string name, RestoreSpec restore, TenantLimits limits) =>
+    public static RestoreMounts Of(string name, RestoreSpec restore, PlatformPolicy platform) =>
         restore.Snapshot switch
         {
-            { Url: { } url } snapshot => OfUrl(name, snapshot, url, limits),
+            { Url: { } url } snapshot => OfUrl(name, snapshot, url, platform),
             { From: { } from, Path: { } path } => OfFile(new BackupMounts(name, from, Key: null), path),
             _ => OfBackups(name, restore),
         };
@@ -52,14 +52,14 @@ sealed record RestoreMounts(
             [.. mounts.Volumes()]
         );
 
-    static RestoreMounts OfUrl(string name, SnapshotSpec snapshot, string url, TenantLimits limits)
+    static RestoreMounts OfUrl(string name, SnapshotSpec snapshot, string url, PlatformPolicy platform)
     {
         var (arguments, mounts, volumes) = (
             new List<string> { url, Scratch },
             new List<V1VolumeMount>(),
             new List<V1Volume>()
         );
-        if (limits.SnapshotUrls is null)
+        if (!platform.AllowsPrivateAddress(url))
             arguments.Add("--public-hosts-only");
         Mount("authorization", "http-authorization-file", snapshot.CredentialsSecret?.Name, "authorization");
         Mount("authority", "http-cacert", snapshot.Authority?.Name, snapshot.Authority?.Key ?? "");

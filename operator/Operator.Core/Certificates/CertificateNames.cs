@@ -116,7 +116,7 @@ public static class CertificateNames
             )
         )
             ? null
-            : view.Limits.Objection(view, name);
+            : view.Platform.Objection(view, name);
 
     /// <summary>As the spec has them, and the load balancer: some clouds give it whatever name an annotation
     /// says.</summary>

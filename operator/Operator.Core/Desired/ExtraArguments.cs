@@ -35,8 +35,6 @@ static class ExtraArguments
         ["peer-"] = "spec.tls.peer",
         ["proxy"] = null,
         ["quota-backend-bytes"] = "spec.server.quota",
-        // Whoever else is in the pod could take the store's clients to himself.
-        ["socket-reuse-port"] = null,
         ["snapshot-catchup-entries"] = "spec.server.snapshotCatchUpEntries",
         ["trusted-ca-file"] = "spec.tls.client",
         ["unsafe-"] = null,

@@ -4,7 +4,7 @@ using k8s.Models;
 namespace Operator.Core;
 
 /// <summary>Containers that a spec adds, with what Kubernetes' restricted profile asks of each container and the spec
-/// leaves open. What it does say is judged by <see cref="PodLimits"/>.</summary>
+/// leaves open.</summary>
 static class HardenedContainer
 {
     public static IEnumerable<V1Container> Of(IReadOnlyList<V1Container>? containers) =>
@@ -13,7 +13,7 @@ static class HardenedContainer
             // A copy: the spec itself is the user's.
             var hardened = KubernetesJson.Deserialize<V1Container>(KubernetesJson.Serialize(container));
             var security = hardened.SecurityContext ??= new V1SecurityContext();
-            // Kubernetes refuses it beside these, which only an operator with --unrestricted-pods lets through.
+            // Kubernetes refuses it beside these.
             if (security.Privileged != true && security.Capabilities?.Add?.All(IsRestricted) != false)
                 security.AllowPrivilegeEscalation ??= false;
             security.Capabilities ??= new V1Capabilities();

@@ -20,7 +20,6 @@ public static class MemberStatefulSet
             .FirstOrDefault(argument => argument.StartsWith(PeerUrlFlag, StringComparison.Ordinal));
 
     /// <param name="made">The StatefulSet that is there: nobody may change its claim template.</param>
-    /// <param name="limits">Null for the operator's defaults.</param>
     public static V1StatefulSet Build(
         StoreCluster cluster,
         MemberName member,
@@ -28,7 +27,7 @@ public static class MemberStatefulSet
         string clusterToken,
         string image,
         V1StatefulSet? made = null,
-        TenantLimits? limits = null,
+        PlatformPolicy? platform = null,
         bool keepsNetworkPolicy = false
     )
     {
@@ -46,10 +45,7 @@ public static class MemberStatefulSet
         // No member is restarted for it.
         if (cluster.Spec.Backup is not null)
             pod.Containers[1].Env = [.. pod.Containers[1].Env, AgentContainer.RequestToken(clusterToken)];
-        if (
-            RestoreContainer.Build(cluster, member, ticket, clusterToken, image, limits ?? TenantLimits.Profile) is
-            { } restore
-        )
+        if (RestoreContainer.Build(cluster, member, ticket, clusterToken, image, platform ?? new()) is { } restore)
             pod.InitContainers = [restore, .. pod.InitContainers ?? []];
         if (EtcdCopyContainer.Build(cluster, member, ticket, clusterToken, image) is { } copy)
             pod.InitContainers = [copy, .. pod.InitContainers ?? []];

@@ -50,7 +50,7 @@ public sealed record ClusterView
     /// <summary>Whom a NetworkPolicy lets in; null where the operator keeps none.</summary>
     public Neighbours? Neighbours { get; init; }
 
-    public TenantLimits Limits { get; init; } = TenantLimits.Profile;
+    public PlatformPolicy Platform { get; init; } = new();
 
     /// <summary>Objects of the names above that are there and cannot be read, with what is wrong.</summary>
     public IReadOnlyList<string> Unreadable { get; init; } = [];
@@ -141,10 +141,8 @@ public sealed record ClusterView
     /// <summary>What the spec asks for, by the default that the cluster has taken up.</summary>
     public string Image => StoreImage.Of(Spec, TakenDefaultImage);
 
-    /// <summary>As status says, unless the operator does not know that image: whoever may write a status would else run
-    /// any image with the rights of the operator's own.</summary>
-    public string TakenDefaultImage =>
-        Status.DefaultImage is { } taken && Limits.Knows(taken, DefaultImage) ? taken : DefaultImage;
+    /// <summary>The default image that this cluster has adopted; a new one waits for <see cref="Rollout"/>.</summary>
+    public string TakenDefaultImage => Status.DefaultImage ?? DefaultImage;
 
     public string Name => Cluster.Metadata.Name;
     public string Namespace => Cluster.Metadata.NamespaceProperty;

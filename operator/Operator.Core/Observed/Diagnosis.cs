@@ -88,7 +88,7 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
 
     public static Diagnosis Of(ClusterView view)
     {
-        var invalid = view.Mistake ?? SpecValidation.Check(view.Cluster) ?? view.Limits.Check(view);
+        var invalid = view.Mistake ?? SpecValidation.Check(view.Cluster) ?? view.Platform.Check(view);
         var wanted = invalid is null || view.Mistake is not null ? Rollback.Render(view) : null;
         return new Diagnosis(
             view,

@@ -54,14 +54,6 @@ static class RestorationRules
                     is { } forgotten
             )
                 return new Decision.Decline(VolumeRules.Deleting, forgotten);
-            // An annotation from before a limit is let through while a StatefulSet has it (AnnotationLimits). With the
-            // last of them the spec would be refused halfway, and nobody would serve.
-            if (view.Limits.Check(view with { StatefulSets = [] }) is { } refused)
-                return new Decision.Decline(
-                    "InvalidSpec",
-                    $"{refused}. Members that run may keep it, but none could be made after a restore, so none is"
-                        + " stopped"
-                );
             return view.ObservedAt - view.VolumeAcceptedAt < AskAgain
                 ? new Decision.Act(new Step.BeginRestoration(source, Begun(view, restore, approved)))
                 : new Decision.Act(new Step.TryVolume(NextVolume(view)));

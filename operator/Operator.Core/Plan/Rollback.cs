@@ -79,7 +79,7 @@ static class Rollback
             // All served from it, whatever later rules say of fields that do nothing (IdleFields).
             var status = cluster.Status! with { AcceptedSpec = null };
             var stable = view with { Cluster = cluster with { Spec = spec, Status = status } };
-            return (SpecValidation.Check(stable.Cluster) ?? view.Limits.Check(stable)) is null;
+            return (SpecValidation.Check(stable.Cluster) ?? view.Platform.Check(stable)) is null;
         }
         catch (JsonException)
         {

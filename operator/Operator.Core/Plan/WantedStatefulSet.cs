@@ -15,7 +15,7 @@ static class WantedStatefulSet
             view.Status.ClusterToken!,
             image,
             set,
-            view.Limits,
+            view.Platform,
             KeepsNetworkPolicy(view)
         );
     }
@@ -34,7 +34,7 @@ static class WantedStatefulSet
             view.Status.ClusterToken!,
             image,
             set,
-            view.Limits,
+            view.Platform,
             KeepsNetworkPolicy(view)
         );
     }

@@ -31,24 +31,13 @@ public sealed class CertificateRulesTests
     }
 
     [Fact]
-    public void Certificates_are_renewed_though_the_operators_limits_were_tightened()
+    public void Certificates_are_renewed_although_no_spec_was_ever_valid()
     {
         var view = new TlsWorld(1).Without("orders-1-server-tls").View();
-        var limited = view with { Limits = view.Limits with { Images = ["registry.example/other:*"] } };
-        var diagnosis = Diagnosis.Of(
-            limited with
-            {
-                Cluster = WithImage(limited.Cluster, "elsewhere.example/store:1"),
-            }
-        );
+        var invalid = view.Spec with { Server = new ServerSpec { ExtraArgs = ["--name=other"] } };
+        var diagnosis = Diagnosis.Of(view with { Cluster = view.Cluster with { Spec = invalid } });
         Assert.NotNull(diagnosis.InvalidSpec);
         Assert.IsType<Step.IssueCertificate>(Planner.Decide(diagnosis).Step);
-
-        static StoreCluster WithImage(StoreCluster cluster, string image) =>
-            cluster with
-            {
-                Spec = cluster.Spec with { Image = image },
-            };
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class ManagedCertificatesTests
         ExtraSans = ["store.example", "192.0.2.7"],
     };
 
-    static readonly TenantLimits Limits = TenantLimits.Profile with { DnsSuffixes = ["store.example", "192.0.2.7"] };
+    static readonly PlatformPolicy Platform = new() { DnsSuffixes = ["store.example", "192.0.2.7"] };
 
     [Fact]
     public void Without_cert_manager_nothing_begins_and_a_condition_says_so()
@@ -44,7 +44,7 @@ public sealed class ManagedCertificatesTests
     [Fact]
     public void A_Certificate_is_asked_for_the_operator_for_applications_and_for_each_member_and_then_awaited()
     {
-        var view = Begun().Operation(Operations.Form, 1).View() with { Limits = Limits };
+        var view = Begun().Operation(Operations.Form, 1).View() with { Platform = Platform };
         var asked = new List<ManagedCertificate>();
         while (Planner.Decide(Diagnosis.Of(view)).Step is Step.Apply { Object: ManagedCertificate next })
         {
@@ -253,12 +253,12 @@ public sealed class ManagedCertificatesTests
         managed =
         [
             .. WantedCertificate
-                .OfAll(Diagnosis.Of(world.View() with { Limits = Limits }), TlsSide.Client)
+                .OfAll(Diagnosis.Of(world.View() with { Platform = Platform }), TlsSide.Client)
                 .Select(wanted => ManagedCertificates.Build(world.Cluster(), wanted)),
         ];
         foreach (var certificate in managed)
             (certificate.Metadata.Uid, certificate.Metadata.Generation) = (certificate.Metadata.Name, 1);
-        return world.View() with { Limits = Limits, Managed = managed, Given = Secrets(managed) };
+        return world.View() with { Platform = Platform, Managed = managed, Given = Secrets(managed) };
     }
 
     /// <summary>Each member shows what its Secret holds.</summary>

@@ -228,7 +228,7 @@ public sealed class ChartTests
         var deployment = (
             await RenderAsync(
                 "--set",
-                "limits.images={good/*},limits.peerIssuers={Issuer/peers},limits.dnsSuffixes={example.com},"
+                "limits.peerIssuers={ClusterIssuer/peers},limits.dnsSuffixes={example.com},"
                     + "metrics.needToken=true,networkPolicies.monitoringNamespaces={monitoring}"
             )
         )
@@ -239,10 +239,8 @@ public sealed class ChartTests
             _ => null
         );
         Assert.Null(error);
-        Assert.Equal(["good/*"], options!.Limits.Images);
-        Assert.Equal(["Issuer/peers"], options.Limits.PeerIssuers);
-        Assert.Equal(["example.com"], options.Limits.DnsSuffixes);
-        Assert.Equal(["default"], options.Limits.ServiceAccounts);
+        Assert.Equal(["ClusterIssuer/peers"], options!.Platform.PeerIssuers);
+        Assert.Equal(["example.com"], options.Platform.DnsSuffixes);
         Assert.Equal(["monitoring"], options.MonitoringNamespaces);
         Assert.True(options.MetricsNeedToken);
     }
@@ -304,7 +302,7 @@ public sealed class ChartTests
             .Spec.Template.Spec;
         Assert.Equal((true, null), (pod.SecurityContext.RunAsNonRoot, pod.SecurityContext.RunAsUser));
         var (options, _) = Controller.OperatorOptions.Parse([.. pod.Containers.Single().Args], _ => null);
-        Assert.True(options!.Limits.PlatformUsers);
+        Assert.True(options!.Platform.PlatformUsers);
     }
 
     [Fact]

@@ -17,7 +17,6 @@ static class ChartValues
         ["limits.issuers"] = """["Issuer/a"]""",
         ["limits.peerIssuers"] = """["Issuer/a"]""",
         ["limits.snapshotUrls"] = """["https://files.internal/*"]""",
-        ["limits.etcdEndpoints"] = """["https://etcd-*"]""",
         ["tolerations"] = """[{"key":"a"}]""",
         ["extraEnv"] = """[{"name":"A","value":"b"}]""",
         ["affinity"] = """{"nodeAffinity":{}}""",

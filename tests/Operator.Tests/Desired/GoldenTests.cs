@@ -87,7 +87,7 @@ public sealed class GoldenTests
                             ObservedAt = World.Now,
                             DefaultImage = image,
                             Membership = both,
-                            Limits = TenantLimits.Profile with { DnsSuffixes = ["store.example", "192.0.2.7"] },
+                            Platform = new PlatformPolicy { DnsSuffixes = ["store.example", "192.0.2.7"] },
                         }
                     ),
                     TlsSide.Client

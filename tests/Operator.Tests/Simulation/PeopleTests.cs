@@ -624,7 +624,7 @@ public sealed class PeopleTests
     [Fact]
     public void The_operator_was_told_that_the_platform_chooses_users()
     {
-        var limits = TenantLimits.Default with { PlatformUsers = true };
+        var limits = new PlatformPolicy { PlatformUsers = true };
         var wanted = new PodSecuritySpec { RunAsUser = 7 };
         var cluster = new World().Cluster();
         Assert.Equal(new PodSecuritySpec(), limits.Fit(cluster).Spec.PodTemplate!.Spec!.SecurityContext);
@@ -636,7 +636,7 @@ public sealed class PeopleTests
             },
         };
         Assert.Equal(wanted, limits.Fit(own).Spec.PodTemplate!.Spec!.SecurityContext);
-        Assert.Null(TenantLimits.Default.Fit(cluster).Spec.PodTemplate);
+        Assert.Null(new PlatformPolicy().Fit(cluster).Spec.PodTemplate);
     }
 
     static Simulation Serving(StoreClusterSpec spec)

@@ -79,7 +79,7 @@ sealed class SimulatedOperator : IDisposable
         string image,
         TimeProvider time,
         Random? chance,
-        TenantLimits? limits = null,
+        PlatformPolicy? platform = null,
         Neighbours? neighbours = null
     )
     {
@@ -121,7 +121,7 @@ sealed class SimulatedOperator : IDisposable
                 new HandshakeProbe(Dial),
                 image,
                 time,
-                limits,
+                platform ?? new PlatformPolicy(),
                 neighbours
             ),
             new Executor(

@@ -25,13 +25,13 @@ sealed class Simulation : IDisposable
     readonly Dictionary<string, (JsonObject Stored, StoreCluster Cluster)> read = new(StringComparer.Ordinal);
     readonly Watches watches;
     readonly TimeSpan tick;
-    readonly TenantLimits? limits;
+    readonly PlatformPolicy? platform;
     readonly Neighbours? neighbours;
 
     /// <param name="tick">How long everybody waits between two turns; a fifth of a second when absent.</param>
     /// <param name="begin">When it begins; some day when absent.</param>
     /// <param name="network">The first half of pods' addresses.</param>
-    /// <param name="limits">The operator's flags; the restricted profile alone when null.</param>
+    /// <param name="platform">The operator's flags; no restrictions when null.</param>
     /// <param name="neighbours">Whom NetworkPolicies let in; there are none when null.</param>
     public Simulation(
         int? seed = null,
@@ -40,11 +40,11 @@ sealed class Simulation : IDisposable
         TimeSpan? tick = null,
         DateTimeOffset? begin = null,
         string network = "10.1",
-        TenantLimits? limits = null,
+        PlatformPolicy? platform = null,
         Neighbours? neighbours = null
     )
     {
-        (this.limits, this.neighbours) = (limits, neighbours);
+        (this.platform, this.neighbours) = (platform, neighbours);
         time = new FakeTimeProvider(begin ?? new DateTimeOffset(2026, 11, 23, 10, 0, 0, TimeSpan.Zero));
         this.tick = tick ?? TimeSpan.FromMilliseconds(200);
         chance = seed is { } given ? new Random(given) : null;
@@ -504,5 +504,5 @@ sealed class Simulation : IDisposable
         operators[number] = NewOperator();
     }
 
-    SimulatedOperator NewOperator() => new(table, Store, Tls, Writes, DefaultImage, time, chance, limits, neighbours);
+    SimulatedOperator NewOperator() => new(table, Store, Tls, Writes, DefaultImage, time, chance, platform, neighbours);
 }

@@ -1,0 +1,269 @@
+using k8s;
+using k8s.Models;
+using Operator.Controller;
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>A StoreCluster may do what the edit role may do in its namespace, and nothing in other ones.</summary>
+public sealed class NamespaceBoundaryTests
+{
+    static readonly PlatformPolicy Default = OperatorOptions.Parse(["--default-image=a"], _ => null).Options!.Platform;
+
+    [Theory]
+    [InlineData(null, "https://files.internal/a.db", false)]
+    [InlineData("https://files.internal/*", "https://files.internal/a.db", true)]
+    [InlineData("https://files.internal/*", "https://files.example/a.db", false)]
+    [InlineData("https://files.internal/shop/*", "https://files.internal/shop/../keys", false)]
+    public void A_snapshot_is_fetched_from_a_private_address_only_if_its_URL_is_allowed(
+        string? allowed,
+        string url,
+        bool mayBePrivate
+    )
+    {
+        var platform = OperatorOptions
+            .Parse(["--default-image=a", $"--allowed-snapshot-urls={allowed}"], _ => null)
+            .Options!.Platform;
+        var restore = new RestoreSpec { Snapshot = new SnapshotSpec { Url = url } };
+        Assert.NotEqual(
+            mayBePrivate,
+            RestoreMounts.Of("restore", restore, platform).Arguments.Contains("--public-hosts-only")
+        );
+    }
+
+    [Theory]
+    [InlineData("""{"image":"mine/store","auth":{"rootSecretRef":{"name":"root"}}}""")]
+    [InlineData("""{"podTemplate":{"spec":{"serviceAccountName":"backups","priorityClassName":"databases"}}}""")]
+    [InlineData("""{"podTemplate":{"metadata":{"annotations":{"vault.hashicorp.com/agent-inject":"true"}}}}""")]
+    [InlineData("""{"services":{"client":{"annotations":{"metallb.io/loadBalancerIPs":"192.0.2.1"}}}}""")]
+    [InlineData("""{"podTemplate":{"spec":{"volumes":[{"name":"c","csi":{"driver":"a"}}]}}}""")]
+    [InlineData(
+        """{"podTemplate":{"spec":{"containers":[{"name":"c","image":"c","envFrom":[{"secretRef":{"name":"x"}}]}]}}}"""
+    )]
+    public void What_the_edit_role_allows_is_accepted(string spec) =>
+        Assert.Null(Refusal(_ => KubernetesJson.Deserialize<StoreClusterSpec>(spec)));
+
+    [Theory]
+    [InlineData("Issuer", "cert-manager.io", true)]
+    [InlineData("ClusterIssuer", "cert-manager.io", false)]
+    [InlineData("Issuer", "external.example", false)]
+    public void Only_issuers_that_other_namespaces_may_share_are_restricted(string kind, string group, bool isAllowed)
+    {
+        var reference = new CertManagerIssuer
+        {
+            Name = "corporate",
+            Kind = kind,
+            Group = group,
+        };
+        var issuer = new IssuerSpec { CertManager = new CertManagerSpec { IssuerRef = reference } };
+        var error = Refusal(
+            spec => spec with { Tls = new TlsSpec { Client = new ClientTlsSpec { Issuer = issuer } } },
+            Default with
+            {
+                Issuers = ["ClusterIssuer/other"],
+            }
+        );
+        Assert.Equal(isAllowed, error is null);
+    }
+
+    [Theory]
+    [InlineData("vault.vault.svc")]
+    [InlineData("vault.vault.svc.cluster.local")]
+    [InlineData("VAULT.vault.SVC")]
+    [InlineData("*.svc")]
+    [InlineData("cluster.local")]
+    [InlineData("kubernetes")]
+    public void A_name_of_another_namespace_is_not_requested_from_a_shared_issuer(string name)
+    {
+        var issuer = new IssuerSpec
+        {
+            CertManager = new CertManagerSpec
+            {
+                IssuerRef = new CertManagerIssuer { Name = "corporate", Kind = "ClusterIssuer" },
+            },
+        };
+        StoreClusterSpec Named(StoreClusterSpec spec, string name) =>
+            spec with
+            {
+                Tls = new TlsSpec
+                {
+                    Client = new ClientTlsSpec { Issuer = issuer },
+                    ExtraSans = [name],
+                },
+            };
+        Assert.NotNull(Refusal(spec => Named(spec, name)));
+        Assert.Null(Refusal(spec => Named(spec, "store.example")));
+        Assert.Null(Refusal(spec => Named(spec, "other.shop.svc")));
+        Assert.NotNull(Refusal(spec => Named(spec, "store.example"), Default with { DnsSuffixes = ["example.com"] }));
+        // An address that is allowed keeps no name out.
+        Assert.Null(Refusal(spec => Named(spec, "store.example"), Default with { DnsSuffixes = ["192.0.2.7"] }));
+    }
+
+    /// <summary>On some clouds an annotation of a Service says which name its load balancer has.</summary>
+    [Theory]
+    [InlineData("vault.vault.svc", null, false)]
+    [InlineData("store.example", "example.org", false)]
+    [InlineData("a1b2.elb.eu-west-1.amazonaws.com", null, true)]
+    [InlineData("203.0.113.7", null, true)]
+    [InlineData("10.96.0.1", null, false)]
+    [InlineData("10.96.0.1", "10.96.0.1", true)]
+    public void A_foreign_name_of_a_load_balancer_is_not_requested_from_a_shared_issuer(
+        string address,
+        string? allowed,
+        bool isNamed
+    )
+    {
+        var view = Balanced(address, allowed);
+        var wanted = OfMember(view);
+        Assert.Equal(isNamed, wanted.Names.Contains(address));
+        Assert.Equal(isNamed, CertificateNames.LeftOut(view, wanted.Member!.Value) is null);
+    }
+
+    /// <summary>An operator from before the limit has had it signed, and clients dial by it.</summary>
+    [Theory]
+    [InlineData("10.96.0.1", null)]
+    [InlineData("lb.corp.local", null)]
+    [InlineData("a1b2.elb.eu-west-1.amazonaws.com", "example.org")]
+    public void A_certificate_keeps_the_names_that_it_has(string address, string? allowed)
+    {
+        var view = Balanced(address, allowed);
+        var signed = ManagedCertificates.Build(view.Cluster, OfMember(view) with { Names = [address] });
+        view = view with { Managed = [signed] };
+        Assert.Contains(address, OfMember(view).Names);
+        Assert.Null(CertificateNames.LeftOut(view, new MemberName("orders", 1)));
+        signed.Metadata.OwnerReferences[0].Uid = "another";
+        Assert.DoesNotContain(address, OfMember(view).Names);
+    }
+
+    /// <summary>Not every Kubernetes ends its names with cluster.local.</summary>
+    [Theory]
+    [InlineData("vault.vault.svc.corp.example", false)]
+    [InlineData("vault.vault.svc.cluster.local", false)]
+    [InlineData("orders.shop.svc.corp.example", true)]
+    [InlineData("orders.corp.example", true)]
+    public void A_name_of_another_namespace_is_known_by_the_domain_of_this_Kubernetes(string name, bool isAllowed)
+    {
+        var options = OperatorOptions.Parse(["--default-image=a"], _ => null).Options!;
+        var limits = options
+            .Within(["search store-system.svc.corp.example svc.corp.example corp.example", "options ndots:5"])
+            .Platform;
+        Assert.Equal(isAllowed, limits.Objection(Balanced(name, allowed: null), name) is null);
+    }
+
+    static WantedCertificate OfMember(ClusterView view) =>
+        WantedCertificate.OfAll(Diagnosis.Of(view), TlsSide.Client).Single(one => one.Member is not null);
+
+    /// <summary>One member, whose load balancer has this name or address.</summary>
+    static ClusterView Balanced(string address, string? allowed)
+    {
+        var issuer = new IssuerSpec
+        {
+            CertManager = new CertManagerSpec
+            {
+                IssuerRef = new CertManagerIssuer { Name = "corporate", Kind = "ClusterIssuer" },
+            },
+        };
+        var balanced = new V1Service
+        {
+            Metadata = new V1ObjectMeta
+            {
+                Name = "orders-1-client",
+                OwnerReferences = [new V1OwnerReference { Uid = "uid-1", Controller = true }],
+            },
+            Status = new V1ServiceStatus
+            {
+                LoadBalancer = new V1LoadBalancerStatus
+                {
+                    Ingress = [new V1LoadBalancerIngress { Ip = "203.0.113.7" }],
+                },
+            },
+        };
+        return new World()
+            .Formed(1)
+            .Spec(spec =>
+                spec with
+                {
+                    Tls = new TlsSpec
+                    {
+                        Client = new ClientTlsSpec { Issuer = issuer },
+                        ExtraSans = [address],
+                    },
+                    Services = new ServicesSpec { Members = new MemberServicesSpec() },
+                }
+            )
+            .Status(status =>
+                status with
+                {
+                    Members =
+                    [
+                        new MemberStatus
+                        {
+                            Name = "orders-1",
+                            State = "Ready",
+                            ExternalAddress = address,
+                        },
+                    ],
+                }
+            )
+            .Service(balanced)
+            .View() with
+        {
+            Platform = Default with { DnsSuffixes = allowed is null ? null : [allowed] },
+        };
+    }
+
+    [Fact]
+    public void Two_tenants_name_one_issuer_and_neither_is_taken_for_the_others_operator_or_member()
+    {
+        static Diagnosis Of(string @namespace)
+        {
+            var issuer = new IssuerSpec
+            {
+                CertManager = new CertManagerSpec
+                {
+                    IssuerRef = new CertManagerIssuer { Name = "corporate", Kind = "ClusterIssuer" },
+                },
+            };
+            var cluster = new World()
+                .Formed(1)
+                .Spec(spec => spec with { Tls = new TlsSpec { Client = new ClientTlsSpec { Issuer = issuer } } })
+                .View();
+            cluster.Cluster.Metadata.NamespaceProperty = @namespace;
+            return Diagnosis.Of(cluster with { Platform = Default });
+        }
+
+        Assert.Empty(
+            WantedCertificate
+                .OfAll(Of("a"), TlsSide.Client)
+                .Where(wanted => wanted.Member is null)
+                .Select(wanted => wanted.CommonName)
+                .Intersect(WantedCertificate.OfAll(Of("b"), TlsSide.Client).Select(wanted => wanted.CommonName))
+        );
+        Assert.Contains(
+            "--allowed-peer-issuers",
+            Refusal(spec =>
+                spec with
+                {
+                    Tls = new TlsSpec
+                    {
+                        Peer = new PeerTlsSpec
+                        {
+                            Issuer = new IssuerSpec
+                            {
+                                CertManager = new CertManagerSpec
+                                {
+                                    IssuerRef = new CertManagerIssuer { Name = "corporate", Kind = "ClusterIssuer" },
+                                },
+                            },
+                        },
+                    },
+                }
+            ),
+            StringComparison.Ordinal
+        );
+    }
+
+    static string? Refusal(Func<StoreClusterSpec, StoreClusterSpec> change, PlatformPolicy? limits = null) =>
+        Diagnosis.Of(new World().Spec(change).NoServices().View() with { Platform = limits ?? Default }).InvalidSpec;
+}
