@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "6e2e975adced955b"
+    storecluster.io/schema-hash: d5887bee8f1161ba
 spec:
   group: storecluster.io
   names:
@@ -104,7 +104,7 @@ spec:
                   maxLength: 64
                 image:
                   type: string
-                  description: "The store's image, such as registry.example/store:1.4.0 or registry.example/store@sha256:... (imageName in CloudNativePG). The operator's default image when absent. An image of another repository than the default's sees no Secret, so that backup with Secrets is refused, unless whoever installed the operator allows it (--allowed-images, the chart's limits.images)."
+                  description: "The store's image, such as registry.example/store:1.4.0 or registry.example/store@sha256:... (imageName in CloudNativePG). The operator's default image when absent."
                   pattern: "^[a-z0-9]+([._:/-]+[a-z0-9]+)*(:[A-Za-z0-9_][A-Za-z0-9_.-]*)?(@sha256:[0-9a-f]{64})?$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[a-z0-9]+([._:/-]+[a-z0-9]+)*(:[A-Za-z0-9_][A-Za-z0-9_.-]*)?(@sha256:[0-9a-f]{64})?$')"
@@ -1406,7 +1406,7 @@ spec:
                       message: backup.recoveryPointSeconds must be at least twice deltaIntervalSeconds, or each late delta would break it
                     - rule: "!has(self.deltaIntervalSeconds) || !has(self.fullIntervalSeconds) || self.fullIntervalSeconds > self.deltaIntervalSeconds"
                       message: backup.fullIntervalSeconds must be more than deltaIntervalSeconds
-                  description: Backups, taken by an agent in each member's pod. None when absent. With Secrets and an image of your own registry, whoever installed the operator has to allow that image (--allowed-images, the chart's limits.images).
+                  description: Backups, taken by an agent in each member's pod. None when absent.
                 spread:
                   type: array
                   items:
@@ -2111,7 +2111,7 @@ spec:
                                 maxLength: 4096
                             required:
                               - name
-                          description: "The container named store is the store's own: its env and volumeMounts are added to what the operator sets. Others run beside it, as in a pod, such as name: tail and image: registry.example/tail:1. One that reads a Secret needs an image that whoever installed the operator allows (--allowed-images, the chart's limits.images). The names backup-agent, migrate and restore are taken. To read the store's log in one of them, set server.extraArgs to --log-outputs=stderr,/logs/store.log, make a volume logs with emptyDir: {}, and give both containers volumeMounts with name: logs and mountPath: /logs. Others than the store may only read there: give yours readOnly: true. The example storecluster-pods.yaml has it whole."
+                          description: "The container named store is the store's own: its env and volumeMounts are added to what the operator sets. Others run beside it, as in a pod, such as name: tail and image: registry.example/tail:1. The names backup-agent, migrate and restore are taken. To read the store's log in one of them, set server.extraArgs to --log-outputs=stderr,/logs/store.log, make a volume logs with emptyDir: {}, and give both containers volumeMounts with name: logs and mountPath: /logs. Others than the store may only read there: give yours readOnly: true. The example storecluster-pods.yaml has it whole."
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - name

@@ -31,11 +31,18 @@ public sealed class CertificateRulesTests
     }
 
     [Fact]
-    public void Certificates_are_renewed_although_no_spec_was_ever_valid()
+    public void Certificates_are_renewed_although_the_peer_issuer_is_no_longer_allowed()
     {
         var view = new TlsWorld(1).Without("orders-1-server-tls").View();
-        var invalid = view.Spec with { Server = new ServerSpec { ExtraArgs = ["--name=other"] } };
-        var diagnosis = Diagnosis.Of(view with { Cluster = view.Cluster with { Spec = invalid } });
+        var shared = new CertManagerIssuer { Name = "corporate", Kind = "ClusterIssuer" };
+        var peer = new PeerTlsSpec { Issuer = new IssuerSpec { CertManager = new() { IssuerRef = shared } } };
+        var diagnosis = Diagnosis.Of(
+            view with
+            {
+                Platform = new PlatformPolicy { PeerIssuers = [] },
+                Cluster = view.Cluster with { Spec = view.Spec with { Tls = view.Spec.Tls! with { Peer = peer } } },
+            }
+        );
         Assert.NotNull(diagnosis.InvalidSpec);
         Assert.IsType<Step.IssueCertificate>(Planner.Decide(diagnosis).Step);
     }
