@@ -74,18 +74,8 @@ static class SafetyRules
                 "InvalidSpec",
                 $"{mistake}. Until that is put right, the last valid spec is in force"
             ),
-            _ => (Decision?)WhileBeyondLimits(diagnosis) ?? new Decision.Halt("InvalidSpec", diagnosis.InvalidSpec),
+            _ => new Decision.Halt("InvalidSpec", diagnosis.InvalidSpec),
         };
-
-    /// <summary>The operator's own limits were tightened, and now neither this spec nor the last valid one is allowed.
-    /// Certificates expire meanwhile.</summary>
-    static Decision.Act? WhileBeyondLimits(Diagnosis diagnosis) =>
-        diagnosis.View.Formed
-        && SpecValidation.Check(diagnosis.View.Cluster) is null
-        && ForeignObjects(diagnosis) is not Decision.Halt
-        && ClusterIdConflict(diagnosis) is not Decision.Halt
-            ? CertificateRules.Keep(diagnosis) as Decision.Act
-            : null;
 
     /// <summary>Nothing waits for them: members serve without backups, and an image may be public or there.</summary>
     public static Decision Secrets(Diagnosis diagnosis)

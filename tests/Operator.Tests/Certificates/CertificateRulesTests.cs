@@ -31,9 +31,9 @@ public sealed class CertificateRulesTests
     }
 
     [Fact]
-    public void Certificates_are_renewed_although_the_peer_issuer_is_no_longer_allowed()
+    public void Nothing_is_requested_from_an_issuer_that_is_not_allowed()
     {
-        var view = new TlsWorld(1).Without("orders-1-server-tls").View();
+        var view = new TlsWorld(1).View();
         var shared = new CertManagerIssuer { Name = "corporate", Kind = "ClusterIssuer" };
         var peer = new PeerTlsSpec { Issuer = new IssuerSpec { CertManager = new() { IssuerRef = shared } } };
         var diagnosis = Diagnosis.Of(
@@ -44,7 +44,7 @@ public sealed class CertificateRulesTests
             }
         );
         Assert.NotNull(diagnosis.InvalidSpec);
-        Assert.IsType<Step.IssueCertificate>(Planner.Decide(diagnosis).Step);
+        Assert.Null(Planner.Decide(diagnosis).Step);
     }
 
     [Fact]
