@@ -29,7 +29,7 @@ groups:
           summary: The operator cannot do what StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} asks for.
           description: The spec is invalid or a step fails again and again. The condition Stalled names the field or the error.
       - alert: StoreClusterBlocked
-        expr: max by (namespace, cluster, reason) (storeoperator_cluster_blocked{reason!~"Suspended|OutsideWindow|OtherClustersFirst|FollowingEtcd"}) == 1
+        expr: max by (namespace, cluster, reason) (storeoperator_cluster_blocked{reason!~"Suspended|OutsideUpdateWindow|RolloutThrottled|FollowingEtcd"}) == 1
         for: 30m
         labels:
           severity: warning

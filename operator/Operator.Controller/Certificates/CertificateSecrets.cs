@@ -92,20 +92,20 @@ sealed class CertificateSecrets(KubeApi api)
             };
     }
 
-    static (string, string) Refused(ApiError error) =>
+    static (Reason, string) Refused(ApiError error) =>
         error.Status switch
         {
             HttpStatusCode.NotFound => (
-                "CertManagerMissing",
+                Reason.CertManagerMissing,
                 "this Kubernetes does not serve certificates.cert-manager.io/v1; install cert-manager, with"
                     + " its CustomResourceDefinitions"
             ),
             HttpStatusCode.Forbidden => (
-                "CertManagerForbidden",
+                Reason.CertManagerForbidden,
                 "the operator may not make certificates of cert-manager; set the chart's value"
                     + $" rbac.certManager to true: {error.Message}"
             ),
-            _ => ("CertManagerUnreadable", $"the Certificates cannot be read: {error}"),
+            _ => (Reason.CertManagerUnreadable, $"the Certificates cannot be read: {error}"),
         };
 
     List<V1Secret> Known(ObjectKey cluster, IEnumerable<V1Secret> read)

@@ -59,7 +59,7 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
         Gauge("storeoperator_cluster_blocked", "1 for each reason why something may not be done yet", cluster =>
             (cluster.Status?.Blocked ?? [])
                 .DistinctBy(blocked => blocked.Reason)
-                .Select(blocked => (1L, new[] { Tag("reason", blocked.Reason) }))
+                .Select(blocked => (1L, new[] { Tag("reason", blocked.Reason.ToString()) }))
         );
         Gauge(
             "storeoperator_certificate_expiry_timestamp_seconds",

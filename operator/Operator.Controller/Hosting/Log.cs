@@ -1,3 +1,5 @@
+using Operator.Core;
+
 namespace Operator.Controller;
 
 /// <summary>Every line that the operator logs.</summary>
@@ -37,10 +39,10 @@ static partial class Log
     public static partial void LeaseFailed(ILogger logger, string error);
 
     [LoggerMessage(LogLevel.Information, "{Cluster}: {Rule}: {Step}")]
-    public static partial void Stepping(ILogger logger, ObjectKey cluster, string rule, string step);
+    public static partial void Stepping(ILogger logger, ObjectKey cluster, RuleId rule, string step);
 
     [LoggerMessage(LogLevel.Warning, "{Cluster}: {Rule} failed: {Error}")]
-    public static partial void StepFailed(ILogger logger, ObjectKey cluster, string rule, string error);
+    public static partial void StepFailed(ILogger logger, ObjectKey cluster, RuleId rule, string error);
 
     [LoggerMessage(LogLevel.Warning, "{Kind} {Entity}: {Error}; it is tried again")]
     public static partial void Refused(ILogger logger, string kind, ObjectKey entity, string error);

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using k8s;
 using k8s.Models;
+using Operator.Core;
 
 namespace Operator.Controller;
 
@@ -44,6 +45,10 @@ sealed class EventRecorder(KubeApi api, string identity, TimeProvider time, ILog
                 return recent.Count;
         }
     }
+
+    /// <summary>Records a Warning if the reason is a fault, and a Normal event otherwise.</summary>
+    public void Record(IKubernetesObject<V1ObjectMeta> about, Reason reason, string note) =>
+        Record(about, reason.IsFault ? "Warning" : "Normal", reason.ToString(), note);
 
     public void Normal(IKubernetesObject<V1ObjectMeta> about, string reason, string note) =>
         Record(about, "Normal", reason, note);

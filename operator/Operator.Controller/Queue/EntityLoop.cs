@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using k8s;
 using k8s.Models;
+using Operator.Core;
 
 namespace Operator.Controller;
 
@@ -84,7 +85,7 @@ sealed class EntityLoop<T>(
     {
         if (store.UnreadableAt(key) is { } flaw)
         {
-            await NoteAsync(key, StatusNotice.Unreadable, flaw.Why, cancellation);
+            await NoteAsync(key, Reason.ObjectUnreadable, flaw.Why, cancellation);
             return;
         }
 
@@ -134,7 +135,7 @@ sealed class EntityLoop<T>(
             if (unexpected)
                 await NoteAsync(
                     key,
-                    StatusNotice.PassFailed,
+                    Reason.ReconcileFailed,
                     $"the operator fails on what this object says, and tries again ({failure.GetType().Name}:"
                         + $" {failure.Message}); its log says where",
                     cancellation
@@ -142,7 +143,7 @@ sealed class EntityLoop<T>(
             else if (time.GetElapsedTime(failing.GetOrAdd(key, time.GetTimestamp())) >= Lasts)
                 await NoteAsync(
                     key,
-                    StatusNotice.PassFailed,
+                    Reason.ReconcileFailed,
                     $"the operator cannot look after this object, and tries again: {Words(failure)}",
                     cancellation
                 );
@@ -155,7 +156,7 @@ sealed class EntityLoop<T>(
             : failure.Message;
 
     /// <summary>A refusal is tried again: nothing else tells the object's owner.</summary>
-    async Task NoteAsync(ObjectKey key, string reason, string why, CancellationToken cancellation)
+    async Task NoteAsync(ObjectKey key, Reason reason, string why, CancellationToken cancellation)
     {
         try
         {

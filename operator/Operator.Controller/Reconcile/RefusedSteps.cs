@@ -14,7 +14,7 @@ sealed class RefusedSteps
     public IReadOnlyDictionary<string, RefusedStep> Of(ObjectKey key) =>
         steps.GetValueOrDefault(key) ?? new Dictionary<string, RefusedStep>();
 
-    public void Add(ObjectKey key, Step step, string reason, string why, DateTime now)
+    public void Add(ObjectKey key, Step step, Reason reason, string why, DateTime now)
     {
         var known = Of(key)
             .Where(pair => now - pair.Value.At < Forgotten)

@@ -8,16 +8,13 @@ namespace Operator.Controller;
 /// pass over it ended unexpectedly.</summary>
 sealed class StatusNotice(KubeApi api, Fence fence, TimeProvider time)
 {
-    public const string Unreadable = "Unreadable",
-        PassFailed = "PassFailed";
-
     const int MessageMost = 1024;
 
     /// <summary>More than the operator writes; a tenant may write thousands.</summary>
     const int ConditionsMost = 50;
 
     /// <returns>Null, or what the API server has against it.</returns>
-    public async Task<string?> WriteAsync<T>(ObjectKey key, string reason, string why, CancellationToken cancellation)
+    public async Task<string?> WriteAsync<T>(ObjectKey key, Reason reason, string why, CancellationToken cancellation)
         where T : class
     {
         var there = await api.GetTextAsync<T>(key, cancellation);
@@ -29,7 +26,7 @@ sealed class StatusNotice(KubeApi api, Fence fence, TimeProvider time)
         var types = TypesOf(typeof(T));
         if (
             types.All(type =>
-                Find(before, type) is { } old && Says(old, "reason", reason) && Says(old, "message", message)
+                Find(before, type) is { } old && Says(old, "reason", $"{reason}") && Says(old, "message", message)
             )
         )
             return null;
@@ -77,14 +74,14 @@ sealed class StatusNotice(KubeApi api, Fence fence, TimeProvider time)
     static bool Says(JsonObject condition, string field, string text) =>
         condition[field] is JsonValue value && value.TryGetValue<string>(out var said) && said == text;
 
-    static JsonObject Condition(string type, string reason, string message, JsonObject? before, string now)
+    static JsonObject Condition(string type, Reason reason, string message, JsonObject? before, string now)
     {
         var status = type == ConditionTypes.Stalled ? "True" : "False";
         return new()
         {
             ["type"] = type,
             ["status"] = status,
-            ["reason"] = reason,
+            ["reason"] = reason.ToString(),
             ["message"] = message,
             ["lastTransitionTime"] =
                 before is not null && Says(before, "status", status)

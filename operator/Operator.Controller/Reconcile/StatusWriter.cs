@@ -39,7 +39,7 @@ sealed class StatusWriter(
         if (Changed(cluster, status, ConditionTypes.Ready) is { } ready)
         {
             Log.ReadyChanged(log, ObjectCache<StoreCluster>.KeyOf(cluster), ready.Status, ready.Reason, ready.Message);
-            Tell(cluster, ready, ready.Reason);
+            Tell(cluster, ready);
         }
 
         foreach (var removed in status.RemovedMembers?.Except(cluster.Status?.RemovedMembers ?? []).Reverse() ?? [])
@@ -51,49 +51,28 @@ sealed class StatusWriter(
 
         // Nothing else is the worse for it, so no condition changes.
         if (Refused(status) is { } monitor && Refused(cluster.Status)?.Message != monitor.Message)
-            events.Warning(cluster, monitor.Reason, monitor.Message!);
+            events.Record(cluster, monitor.Reason, monitor.Message!);
 
         if (Changed(cluster, status, ConditionTypes.IdentityConsistent) is { Status: "False" })
             Telemetry.InvariantViolated(Telemetry.OneIdentity);
-        if (
-            Changed(cluster, status, ConditionTypes.CertificatesReady) is
-            { Status: not "True", Reason: not "Issuing" } certificates
-        )
-            events.Warning(cluster, certificates.Reason, certificates.Message);
-
+        if (Changed(cluster, status, ConditionTypes.CertificatesReady) is { } tls && Reasons.Of(tls).IsFault)
+            Tell(cluster, tls);
         if (Changed(cluster, status, ConditionTypes.BackupReady) is { Status: not "Unknown" } backups)
-            Tell(cluster, backups, backups.Status == "True" ? "BackupReady" : $"Backup{backups.Reason}");
-
+            Tell(cluster, backups);
         if (Changed(cluster, status, ConditionTypes.EtcdCopied) is { } copied)
-            Tell(cluster, copied, $"Etcd{copied.Reason}");
-
-        // That nobody wants it is news only after somebody did.
+            Tell(cluster, copied);
         if (
             Changed(cluster, status, ConditionTypes.AuthReady) is { Status: not "Unknown" } auth
-            && !(auth.Reason == "NotWanted" && Before(cluster, ConditionTypes.AuthReady) is null)
+            && !(Reasons.Of(auth) == Reason.AuthDisabled && Before(cluster, ConditionTypes.AuthReady) is null)
         )
-            Tell(
-                cluster,
-                auth,
-                auth.Reason switch
-                {
-                    "Enabled" => "AuthEnabled",
-                    "NotWanted" => "AuthDisabled",
-                    _ => auth.Reason,
-                }
-            );
+            Tell(cluster, auth);
     }
 
     static BlockedStatus? Refused(StoreClusterStatus? status) =>
-        status?.Blocked?.FirstOrDefault(blocked => blocked.Reason == MemberMonitor.Unreadable);
+        status?.Blocked?.FirstOrDefault(blocked => blocked.Reason == Reason.PodMonitorUnreadable);
 
-    void Tell(StoreCluster cluster, V1Condition condition, string reason)
-    {
-        if (condition.Status == "True" || Ordinary.Contains(condition.Reason))
-            events.Normal(cluster, reason, condition.Message);
-        else
-            events.Warning(cluster, reason, condition.Message);
-    }
+    void Tell(StoreCluster cluster, V1Condition condition) =>
+        events.Record(cluster, Reasons.Of(condition), condition.Message);
 
     /// <summary>Null when it says what it said before.</summary>
     static V1Condition? Changed(StoreCluster cluster, StoreClusterStatus status, string type)
@@ -104,22 +83,4 @@ sealed class StatusWriter(
     }
 
     static V1Condition? Before(StoreCluster cluster, string type) => Conditions.Find(cluster.Status?.Conditions, type);
-
-    static readonly HashSet<string> Ordinary =
-    [
-        "Forming",
-        "Restoring",
-        "Scaling",
-        "Updating",
-        "Deleting",
-        "Enabling",
-        "Disabling",
-        "PasswordChanging",
-        "BackupRunning",
-        "NotStarted",
-        EtcdCopy.Copying,
-        Operations.Form,
-        Operations.Add,
-        Operations.Remove,
-    ];
 }

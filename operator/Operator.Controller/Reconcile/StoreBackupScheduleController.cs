@@ -102,10 +102,7 @@ sealed class StoreBackupScheduleController(
 
     void Tell(StoreBackupSchedule schedule, ScheduleNews news)
     {
-        if (news.Good)
-            events.Normal(schedule, news.Reason, news.Note);
-        else
-            events.Warning(schedule, news.Reason, news.Note);
+        events.Record(schedule, news.Reason, news.Note);
     }
 
     static bool Owns(StoreBackupSchedule schedule, StoreBackup backup) =>

@@ -24,32 +24,6 @@ sealed class StoreClusterController(
     /// <summary>While something is awaited. Watches tell of pods, but nothing tells of members.</summary>
     static readonly TimeSpan Waiting = TimeSpan.FromSeconds(1);
 
-    /// <summary>Reasons to wait that last: a person has to do something, or an update window has to begin. Looking
-    /// every second would not help.</summary>
-    static readonly HashSet<string> ForPeople = new(StringComparer.Ordinal)
-    {
-        "InvalidSpec",
-        "OutsideWindow",
-        "OtherClustersFirst",
-        PodTrial.Reason,
-        RefusedStep.Refused,
-        RefusedStep.Undone,
-        PodHealth.FollowingEtcd,
-        "Suspended",
-        "SecretMissing",
-        "SecretInvalid",
-        "SecretDeleting",
-        "SecretsUnreadable",
-        "CertificateUntrusted",
-        "Expired",
-        "CertManagerMissing",
-        "CertManagerForbidden",
-        "RootSecretMissing",
-        "RootSecretKeyMissing",
-        "RootSecretUnreadable",
-        "RootPasswordUnusable",
-    };
-
     /// <summary>How old a status may get when nothing happens: members that fall silent are noticed within
     /// this.</summary>
     static readonly TimeSpan Steady = TimeSpan.FromSeconds(10);
@@ -99,7 +73,7 @@ sealed class StoreClusterController(
 
         var isNext = turns.Saw(
             key,
-            waits: plan.Blocked.Any(blocked => blocked.Reason == Rollout.Reason),
+            waits: plan.Blocked.Any(blocked => blocked.Reason == Reason.RolloutThrottled),
             isDone: step is null && diagnosis.Members.All(member => member is { Outdated: false, Ready: true })
         );
         if (isNext && step is null)
@@ -126,7 +100,7 @@ sealed class StoreClusterController(
     async Task<Result> ExecuteAsync(
         StoreCluster entity,
         ClusterView view,
-        string rule,
+        RuleId rule,
         Step step,
         CancellationToken cancellation
     )
@@ -145,7 +119,7 @@ sealed class StoreClusterController(
             if (again && IsPatch(step) && !Planner.IsNeeded(rule, view))
             {
                 var undone = $"{Words(step)} changes nothing: something undoes it, such as an admission webhook";
-                refused.Add(key, step, RefusedStep.Undone, undone, view.ObservedAt);
+                refused.Add(key, step, Reason.ChangeReverted, undone, view.ObservedAt);
                 return Result.After(Soon);
             }
 
@@ -159,11 +133,11 @@ sealed class StoreClusterController(
         // voter. That is no error: ask again each second.
         var passes = step is Step.MemberChange;
         if (!passes)
-            refused.Add(key, step, RefusedStep.Refused, error, view.ObservedAt);
+            refused.Add(key, step, Reason.ObjectRejected, error, view.ObservedAt);
         if (!passes && !Planner.IsNeeded(rule, view))
         {
             Log.StepFailed(log, key, rule, error);
-            events.Warning(entity, "StepFailed", told);
+            events.Record(entity, Reason.ObjectRejected, told);
             return Result.After(Soon);
         }
 
@@ -174,7 +148,7 @@ sealed class StoreClusterController(
         }
 
         if (!passes || Lasting(key, view.ObservedAt) is not null)
-            events.Warning(entity, "StepFailed", told);
+            events.Record(entity, Reason.ObjectRejected, told);
         return passes ? Result.After(Waiting) : Result.Fail(error) with { Logged = true };
     }
 
@@ -186,7 +160,7 @@ sealed class StoreClusterController(
         var before = view.RefusedSteps[step.Identity()];
         var error = await executor.ExecuteAsync(view, step, cancellation);
         Telemetry.Stepped(step.GetType().Name, error is null);
-        if (error is null && before.Reason == RefusedStep.Refused)
+        if (error is null && before.Reason == Reason.ObjectRejected)
         {
             refused.Remove(key, step);
             return true;
@@ -206,7 +180,7 @@ sealed class StoreClusterController(
         var pods = diagnosis.Members.Where(member => member.Pod is not null).ToList();
         metrics.RolledOut(key, pods.Count == 0 ? null : (double)pods.Count(member => !member.Outdated) / pods.Count);
         metrics.Backups.RecoverableUntil(key, diagnosis.View.RecoverableUntil);
-        if (plan.Blocked.Any(blocked => blocked.Reason == "InvalidSpec"))
+        if (plan.Blocked.Any(blocked => blocked.Reason == Reason.InvalidSpec))
             Telemetry.EndedForGood();
     }
 
@@ -225,9 +199,9 @@ sealed class StoreClusterController(
         if (cleared)
             return Result.After(Soon);
         var waits =
-            plan.Blocked.Any(blocked => !ForPeople.Contains(blocked.Reason))
+            plan.Blocked.Any(blocked => blocked.Reason.IsTransient)
             || diagnosis.View.RefusedSteps.Values.Any(step => diagnosis.View.ObservedAt - step.Since < Lasts)
-            || diagnosis.Members.Any(member => !member.Ready && member.Health.Reason != PodHealth.FollowingEtcd);
+            || diagnosis.Members.Any(member => !member.Ready && member.Health.Reason.Class != ReasonClass.Waiting);
         return waits ? Result.After(Waiting) : Result.After(Steady);
     }
 

@@ -125,7 +125,7 @@ static class SchemaBuilder
     static JsonObject OfType(Type declared)
     {
         var type = Nullable.GetUnderlyingType(declared) ?? declared;
-        if (type == typeof(string))
+        if (type == typeof(string) || type.IsEnum)
             return new JsonObject { ["type"] = "string" };
         if (type == typeof(bool))
             return new JsonObject { ["type"] = "boolean" };

@@ -304,7 +304,7 @@ public sealed record MemberStatus
 
     [JsonPropertyName("reason")]
     [Doc("Why it is not Ready, in one word.")]
-    public string? Reason { get; init; }
+    public Reason? Reason { get; init; }
 
     [JsonPropertyName("message")]
     [Doc("Why it is not Ready, in a sentence.")]
@@ -338,25 +338,24 @@ public sealed record RemovedMemberStatus
     [JsonPropertyName("reason")]
     [Doc(
         "Why, in one word: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedElsewhere,"
-            + " Restored or Repaired; Unknown where an earlier operator began it."
+            + " Restored or Repaired."
     )]
-    public required string Reason { get; init; }
+    public required Reason Reason { get; init; }
 
     [JsonPropertyName("message")]
     [Doc("Why, in a sentence.")]
     public string? Message { get; init; }
 
-    /// <summary>Without a reason it was started by an operator that did not write one.</summary>
     public static IReadOnlyList<RemovedMemberStatus> Add(
         IReadOnlyList<RemovedMemberStatus>? before,
         OperationStatus removal,
         DateTime now
-    ) => Add(before, [removal.Member], removal.Reason ?? "Unknown", removal.Message, now);
+    ) => Add(before, [removal.Member], removal.Reason ?? default, removal.Message, now);
 
     public static IReadOnlyList<RemovedMemberStatus> Add(
         IReadOnlyList<RemovedMemberStatus>? before,
         IEnumerable<string> members,
-        string reason,
+        Reason reason,
         string? message,
         DateTime now
     ) =>
@@ -409,7 +408,7 @@ public sealed record OperationStatus
 
     [JsonPropertyName("reason")]
     [Doc("Why a member is removed, in one word.")]
-    public string? Reason { get; init; }
+    public Reason? Reason { get; init; }
 
     [JsonPropertyName("message")]
     [Doc("Why a member is removed, in a sentence.")]
@@ -447,11 +446,11 @@ public sealed record BlockedStatus
 {
     [JsonPropertyName("rule")]
     [Doc("The planner's rule that declined.")]
-    public required string Rule { get; init; }
+    public required RuleId Rule { get; init; }
 
     [JsonPropertyName("reason")]
     [Doc("Why, in one word.")]
-    public required string Reason { get; init; }
+    public required Reason Reason { get; init; }
 
     [JsonPropertyName("message")]
     [Doc("Why, in a sentence.")]

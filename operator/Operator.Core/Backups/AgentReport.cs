@@ -53,26 +53,20 @@ public sealed record AgentReport
 
     const int TextMost = 1024;
 
-    static readonly string[] Failures =
-    [
-        "Unreachable",
-        "Denied",
-        "Full",
-        "Damaged",
-        "NotRecoverable",
-        "Misconfigured",
-        "Member",
-        "Fault",
-    ];
-
     /// <summary>Of the failures those that keep an agent from seeing what there is.</summary>
-    static readonly string[] Blinding = ["Unreachable", "Denied", "Misconfigured", "Member"];
+    static readonly Reason[] Blinding =
+    [
+        Reason.BackupTargetUnreachable,
+        Reason.BackupTargetDenied,
+        Reason.BackupMisconfigured,
+        Reason.Unreachable,
+    ];
 
     /// <summary>Who has the turn looks whether all parts of each backup are there. Others only see their
     /// manifests.</summary>
     [JsonIgnore]
     public bool HasInspected =>
-        Turn && !(LastFailure is { } failure && Blinding.Contains(failure.Failure) && failure.At > RecoverableTo);
+        Turn && !(LastFailure is { } failure && Blinding.Contains(failure.Reason) && failure.At > RecoverableTo);
 
     /// <summary>Times are compared with a margin, and beyond the calendar's ends there is none: each pass over the
     /// StoreCluster would end there, and nobody would look after its members.</summary>
@@ -92,13 +86,7 @@ public sealed record AgentReport
             PublicKey = PublicKey is { Length: 16 } key && key.All(char.IsAsciiHexDigitLower) ? key : null,
             Older = Older?.OfType<AgentMoments>().Take(AgentMoments.Most).ToList(),
             LastFull = LastFull is { } full && Text(full.Id) is { } id ? full with { Id = id } : null,
-            LastFailure = LastFailure is { } failure
-                ? failure with
-                {
-                    Failure = Failures.Contains(failure.Failure) ? failure.Failure : "Unreachable",
-                    Message = Text(failure.Message) ?? "",
-                }
-                : null,
+            LastFailure = LastFailure is { } failure ? failure with { Message = Text(failure.Message) ?? "" } : null,
             LastDrill = LastDrill is { } drill ? drill with { Problem = Text(drill.Problem) } : null,
         };
 
@@ -170,9 +158,22 @@ public sealed record AgentMoments(DateTimeOffset From, DateTimeOffset Until)
 
 public sealed record AgentBackup(string Id, long Revision, DateTimeOffset Time, long Bytes, long StoredBytes);
 
-/// <param name="Failure">One word: Unreachable, Denied, Full, Damaged, NotRecoverable, Misconfigured, Member or
-/// Fault.</param>
-public sealed record AgentFailure(DateTimeOffset At, string Failure, string Message);
+/// <param name="Failure">The kind of failure, as the agent reports it.</param>
+public sealed record AgentFailure(DateTimeOffset At, string Failure, string Message)
+{
+    [JsonIgnore]
+    public Reason Reason =>
+        Failure switch
+        {
+            "Denied" => Reason.BackupTargetDenied,
+            "Full" => Reason.BackupTargetFull,
+            "Damaged" or "NotRecoverable" => Reason.BackupDamaged,
+            "Misconfigured" => Reason.BackupMisconfigured,
+            "Member" => Reason.Unreachable,
+            "Fault" => Reason.BackupAgentFailed,
+            _ => Reason.BackupTargetUnreachable,
+        };
+}
 
 /// <param name="Problem">Null when it succeeded.</param>
 /// <param name="WithoutPrivateKey">Only its owner can tell whether the private key is still there.</param>

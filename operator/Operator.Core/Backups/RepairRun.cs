@@ -111,7 +111,7 @@ static class RepairRun
                 )
                 : status with
                 {
-                    Message = seen.Blocked?.FirstOrDefault(blocked => blocked.Rule == "Repair")
+                    Message = seen.Blocked?.FirstOrDefault(blocked => blocked.Rule == RuleId.Repair)
                         is { Message: { } awaited }
                         ? $"nothing was changed yet: {awaited}"
                         : $"the StoreCluster is about to go on with {status.Member} alone",
@@ -122,7 +122,7 @@ static class RepairRun
             return status with
             {
                 Message = seen.Blocked?.FirstOrDefault(blocked =>
-                    blocked is { Rule: "Force", Reason: PodHealth.DiskLost or VolumeRules.Deleting }
+                    blocked is { Rule: RuleId.Force, Reason: Reason.DiskLost or Reason.VolumeDeleting }
                 )
                     is { Message: { } hindrance }
                     ? hindrance

@@ -125,7 +125,7 @@ abstract record RestorePlan
                 }
             )
             : new RestoreSource.Awaited(
-                "BackupMissing",
+                Reason.BackupMissing,
                 $"StoreCluster {spec.Cluster} has no spec.backup, so it has no backups of its own; make"
                     + " another StoreRestore that names a StoreBackup, or says where the backups are (from)"
             );

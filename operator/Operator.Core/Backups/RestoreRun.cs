@@ -320,7 +320,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
     /// <summary>What comes before it, where the StoreCluster's rules say that something does.</summary>
     static string Ahead(StoreRestore restore, StoreClusterStatus seen) =>
         seen.Blocked?.FirstOrDefault(blocked =>
-            blocked.Rule is "Validate" or "Ownership" or "Identity" or "Token" or "Restore"
+            blocked.Rule is RuleId.Validate or RuleId.Ownership or RuleId.Identity or RuleId.Token or RuleId.Restore
         )
             is { Message: { } message }
             ? $"StoreCluster {restore.Spec.Cluster} cannot be taken back yet: {message}"
@@ -330,7 +330,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
     static string Restoring(StoreRestoreStatus status, StoreCluster cluster)
     {
         var restored = Conditions.Find(cluster.Status!.Conditions, ConditionTypes.Restored);
-        if (restored is { Reason: PodHealth.RestoreFailed })
+        if (restored is { Reason: nameof(Reason.RestoreFailed) })
             return $"{restored.Message}. To restore something else, delete this StoreRestore and make"
                 + $" another{Kept(status)}{GoBack(cluster)}";
         if (cluster.Spec.Paused)

@@ -10,7 +10,7 @@ public abstract record RestoreSource
 
     /// <param name="Reason">BackupMissing, BackupRunning or BackupFailed.</param>
     /// <param name="Message">A sentence that says what to do.</param>
-    public sealed record Awaited(string Reason, string Message) : RestoreSource;
+    public sealed record Awaited(Reason Reason, string Message) : RestoreSource;
 
     /// <param name="named">The StoreBackup of the name that is wanted; null when there is none, or none is
     /// named.</param>
@@ -21,11 +21,11 @@ public abstract record RestoreSource
         return named?.Status switch
         {
             _ when named is null => new Awaited(
-                "BackupMissing",
+                Reason.BackupMissing,
                 $"there is no StoreBackup {name} in this namespace; it is waited for"
             ),
             { Phase: StoreBackupStatus.Failed } failed => new Awaited(
-                "BackupFailed",
+                Reason.BackupFailed,
                 $"StoreBackup {name} failed: {failed.Message}; restore from another one, or delete it and have"
                     + " it taken again under the same name"
             ),
@@ -40,11 +40,11 @@ public abstract record RestoreSource
                 }
             ),
             { Phase: StoreBackupStatus.Succeeded } => new Awaited(
-                "BackupFailed",
+                Reason.BackupFailed,
                 $"StoreBackup {name} does not say in status where it is; restore with from"
             ),
             var status => new Awaited(
-                "BackupRunning",
+                Reason.BackupRunning,
                 $"StoreBackup {name} is not there yet: {status?.Message ?? "nobody has looked at it"}; it is waited for"
             ),
         };

@@ -4,13 +4,8 @@ namespace Operator.Core;
 
 /// <summary>What people are told of a StoreBackupSchedule, as events. It is the change of its status that tells, so
 /// each thing is told once.</summary>
-/// <param name="Good">It is as wanted.</param>
-public sealed record ScheduleNews(bool Good, string Reason, string Note)
+public sealed record ScheduleNews(Reason Reason, string Note)
 {
-    /// <summary>What cannot be done is tried again, with other words each time: as long as it is for the same reason,
-    /// it is no news.</summary>
-    static readonly HashSet<string> TriedAgain = new(StringComparer.Ordinal) { "NotMade", "NotDeleted" };
-
     /// <param name="schedule">With its status as it was.</param>
     /// <param name="now">As it is.</param>
     /// <param name="mine">The StoreBackups that it owns.</param>
@@ -36,8 +31,7 @@ public sealed record ScheduleNews(bool Good, string Reason, string Note)
                 : new[]
                 {
                     new ScheduleNews(
-                        Good: true,
-                        "BackupCreated",
+                        Reason.BackupCreated,
                         $"StoreBackup {made} was made, for {now.LastScheduleTime:u}"
                     ),
                 },
@@ -48,19 +42,20 @@ public sealed record ScheduleNews(bool Good, string Reason, string Note)
 
     static ScheduleNews Ended(StoreBackup backup) =>
         backup.Status!.Phase == StoreBackupStatus.Succeeded
-            ? new(Good: true, "BackupSucceeded", $"StoreBackup {backup.Metadata.Name} succeeded")
-            : new(Good: false, "BackupFailed", $"StoreBackup {backup.Metadata.Name} failed: {backup.Status.Message}");
+            ? new(Reason.BackupSucceeded, $"StoreBackup {backup.Metadata.Name} succeeded")
+            : new(Reason.BackupFailed, $"StoreBackup {backup.Metadata.Name} failed: {backup.Status.Message}");
 
+    /// <summary>A retry can fail with a different message each time, which is not a new event.</summary>
     static bool IsNews(V1Condition said, V1Condition? last) =>
-        said.Reason != "Waiting"
-        && (said.Reason != last?.Reason || (said.Message != last?.Message && !TriedAgain.Contains(said.Reason)));
+        Reasons.Of(said) switch
+        {
+            Reason.Scheduled => false,
+            var reason when reason != Reasons.Of(last) => true,
+            Reason.BackupNotCreated or Reason.BackupNotDeleted => false,
+            _ => said.Message != last?.Message,
+        };
 
-    static ScheduleNews Told(V1Condition said) =>
-        new(
-            said.Reason == "Suspended",
-            said.Reason is "Missed" or "Skipped" or "NotMade" or "NotDeleted" ? $"Backup{said.Reason}" : said.Reason,
-            said.Message
-        );
+    static ScheduleNews Told(V1Condition said) => new(Reasons.Of(said), said.Message);
 
     static V1Condition? Said(StoreBackupScheduleStatus status) =>
         Conditions.Find(status.Conditions, ScheduleRun.ScheduledCondition);

@@ -53,8 +53,16 @@ public sealed record ScheduleRun(
     )
     {
         var run = Next(schedule, cluster, zone, mine, now);
-        return undeleted is not null && run is { Delete: not null, Status.Conditions: [{ Reason: "Waiting" }] }
-            ? run.Say(schedule, new ConditionValue("True", "NotDeleted", undeleted), now, run.Status.NextScheduleTime)
+        return
+            undeleted is not null
+            && run is { Delete: not null, Status.Conditions: [var only] }
+            && Reasons.Of(only) == Reason.Scheduled
+            ? run.Say(
+                schedule,
+                new ConditionValue("True", Reason.BackupNotDeleted, undeleted),
+                now,
+                run.Status.NextScheduleTime
+            )
             : run;
     }
 
@@ -85,7 +93,7 @@ public sealed record ScheduleRun(
                 schedule,
                 new ConditionValue(
                     "False",
-                    "Suspended",
+                    Reason.Suspended,
                     "spec.suspend is set: nothing is taken until it is taken away"
                 ),
                 now,
@@ -94,7 +102,7 @@ public sealed record ScheduleRun(
         if (BackupRun.NothingToBackUp(schedule.Spec.Cluster, cluster) is { } nothing)
             return (rest with { Status = idle, Again = rest.Again ?? RestWithoutCluster }).Say(
                 schedule,
-                new ConditionValue("False", "NothingToBackUp", nothing),
+                new ConditionValue("False", Reason.NothingToBackUp, nothing),
                 now,
                 next: null
             );
@@ -130,7 +138,7 @@ public sealed record ScheduleRun(
         var before = schedule.Status ?? new StoreBackupScheduleStatus();
         var value = new ConditionValue(
             "False",
-            "NotMade",
+            Reason.BackupNotCreated,
             $"StoreBackup {wanted.Metadata.Name} could not be made: {why}"
         );
         return before with
@@ -161,7 +169,7 @@ public sealed record ScheduleRun(
                 now,
                 new ConditionValue(
                     "True",
-                    "Missed",
+                    Reason.BackupMissed,
                     $"{due:u} was missed: no operator looked within {deadline} s (startingDeadlineSeconds)"
                 )
             );
@@ -172,7 +180,7 @@ public sealed record ScheduleRun(
                 now,
                 new ConditionValue(
                     "True",
-                    "Skipped",
+                    Reason.BackupSkipped,
                     $"{due:u} was skipped: StoreBackup {before.Metadata.Name} is still under way"
                         + $" ({before.Status?.Message ?? "nobody has looked at it"})"
                 )
@@ -276,18 +284,18 @@ public sealed record ScheduleRun(
         if (schedule.Metadata.Name.Length > 240)
             return new ConditionValue(
                 "False",
-                "InvalidName",
+                Reason.InvalidSpec,
                 "metadata.name must be at most 240 characters: the names of StoreBackups are made from it"
             );
         if (zone is null)
             return new ConditionValue(
                 "False",
-                "UnknownTimeZone",
+                Reason.InvalidSchedule,
                 $"spec.timeZone is \"{schedule.Spec.TimeZone}\", which the operator does not know; write an"
                     + " IANA name such as Europe/Lisbon, or UTC"
             );
         (times, var wrong) = CronTimes.Parse(schedule.Spec.Schedule, zone);
-        return wrong is null ? null : new ConditionValue("False", "InvalidSchedule", wrong);
+        return wrong is null ? null : new ConditionValue("False", Reason.InvalidSchedule, wrong);
     }
 
     /// <summary>Until the next time.</summary>
@@ -303,7 +311,7 @@ public sealed record ScheduleRun(
                 schedule,
                 new ConditionValue(
                     "False",
-                    "NoMoreTimes",
+                    Reason.InvalidSchedule,
                     $"spec.schedule {schedule.Spec.Schedule} names no time in the future"
                 ),
                 now,
@@ -312,7 +320,7 @@ public sealed record ScheduleRun(
         var kept = Create is null ? Kept(schedule) : null;
         return waiting.Say(
             schedule,
-            said ?? kept ?? new ConditionValue("True", "Waiting", "the next one is taken at nextScheduleTime"),
+            said ?? kept ?? new ConditionValue("True", Reason.Scheduled, "the next one is taken at nextScheduleTime"),
             now,
             next
         );
@@ -322,8 +330,9 @@ public sealed record ScheduleRun(
     ConditionValue? Kept(StoreBackupSchedule schedule) =>
         schedule.Status?.InForce == Status.InForce
         && schedule.Status?.LastScheduleTime == Status.LastScheduleTime
-        && Conditions.Find(schedule.Status?.Conditions, ScheduledCondition) is { Reason: "Skipped" or "Missed" } before
-            ? new ConditionValue(before.Status, before.Reason, before.Message)
+        && Conditions.Find(schedule.Status?.Conditions, ScheduledCondition) is { } before
+        && Reasons.Of(before) is Reason.BackupSkipped or Reason.BackupMissed
+            ? new ConditionValue(before.Status, Reasons.Of(before), before.Message)
             : null;
 
     ScheduleRun Say(StoreBackupSchedule schedule, ConditionValue value, DateTime now, DateTime? next) =>

@@ -36,11 +36,11 @@ static class AuthorityRotation
             return Journal(side, Start(RotationStatus.Announcing, authority.Current.Key, "it was under way"));
         if (authority.Previous is { } previous)
             return Journal(side, Start(RotationStatus.Reissuing, previous.Key, "it was under way"));
-        var reason = Reason(view, authority.Current);
+        var reason = WhyRotate(view, authority.Current);
         return reason is null ? null : Journal(side, Start(RotationStatus.Announcing, authority.Current.Key, reason));
     }
 
-    static string? Reason(ClusterView view, Certificate current)
+    static string? WhyRotate(ClusterView view, Certificate current)
     {
         if (current.KeyPem is null)
             return "its key is lost";
@@ -90,7 +90,7 @@ static class AuthorityRotation
                 return new Decision.Act(new Step.FinishRotation(side));
             default:
                 return new Decision.Decline(
-                    "AuthorityUnclear",
+                    Reason.CAAmbiguous,
                     $"the Secret of the {side.Word()} authority is ahead of status; looking again"
                 );
         }
@@ -104,7 +104,7 @@ static class AuthorityRotation
         )
             is { } waiting
             ? new Decision.Decline(
-                "AuthorityNotTrustedYet",
+                Reason.CANotTrustedYet,
                 $"{waiting.Name} has yet to accept a certificate of the next {side.Word()} authority; a"
                     + " kubelet takes a minute to bring it to the pod"
             )
@@ -116,7 +116,7 @@ static class AuthorityRotation
         )
             is { } waiting
             ? new Decision.Decline(
-                "CertificateNotLoaded",
+                Reason.CertificateNotLoaded,
                 $"{waiting.Name} has yet to show its new {side.Word()} certificate; a kubelet takes a minute"
                     + " to bring it to the pod"
             )
@@ -136,7 +136,7 @@ static class AuthorityRotation
         var until = changed.AddSeconds(view.Spec.Tls!.OverlapSeconds);
         return view.ObservedAt < until
             ? new Decision.Decline(
-                "AuthorityOverlap",
+                Reason.CAOverlap,
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"applications have until {until:HH:mm:ss} UTC to read Secret {secret.Metadata.Name}"

@@ -26,25 +26,31 @@ static class CertificateFlaws
 
     /// <summary>In one word and in a sentence; null when members and clients would take it.</summary>
     /// <param name="serves">Whether it has to be good for servers, too, and not for clients alone.</param>
-    public static (string Reason, string Message)? Of(V1Secret secret, DateTime now, bool serves)
+    public static (Reason Reason, string Message)? Of(V1Secret secret, DateTime now, bool serves)
     {
         var name = secret.Metadata.Name;
         if (Entries.FirstOrDefault(entry => OwnedSecret.Text(secret, entry) is null) is { } missing)
-            return ("SecretInvalid", $"Secret {name} has no {missing}; it needs tls.crt, tls.key and ca.crt, in PEM");
+            return (
+                Reason.SecretInvalid,
+                $"Secret {name} has no {missing}; it needs tls.crt, tls.key and ca.crt, in PEM"
+            );
         if (Certificate.Read(secret, CertificateSecret.CertificateEntry, keyEntry: null) is null)
-            return ("SecretInvalid", $"tls.crt of Secret {name} is no certificate in PEM, or has a damaged one");
+            return (Reason.SecretInvalid, $"tls.crt of Secret {name} is no certificate in PEM, or has a damaged one");
         if (Certificate.Read(secret, CertificateSecret.AuthorityEntry, keyEntry: null) is null)
-            return ("SecretInvalid", $"ca.crt of Secret {name} is no certificate in PEM, or has a damaged one");
+            return (Reason.SecretInvalid, $"ca.crt of Secret {name} is no certificate in PEM, or has a damaged one");
         if (Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry) is not { } leaf)
             return (
-                "SecretInvalid",
+                Reason.SecretInvalid,
                 $"tls.key of Secret {name} is not the key of its tls.crt; it has to be that one, in PEM and"
                     + " without a password"
             );
         if (leaf.NotAfter <= now)
-            return ("Expired", $"the certificate in Secret {name} expired at {leaf.NotAfter:u}");
+            return (Reason.CertificateExpired, $"the certificate in Secret {name} expired at {leaf.NotAfter:u}");
         if (leaf.NotBefore > now)
-            return ("CertificateUntrusted", $"the certificate in Secret {name} is not valid before {leaf.NotBefore:u}");
+            return (
+                Reason.CertificateUntrusted,
+                $"the certificate in Secret {name} is not valid before {leaf.NotBefore:u}"
+            );
         var verdicts = Verdicts.GetOrCreateValue(secret);
         if (verdicts.GetValueOrDefault(serves) is not { } judged || now < judged.From || now >= judged.Until)
             verdicts[serves] = judged = Judge(
@@ -53,7 +59,7 @@ static class CertificateFlaws
                 now,
                 serves
             );
-        return judged.Why is { } why ? ("CertificateUntrusted", $"the certificate in Secret {name} {why}") : null;
+        return judged.Why is { } why ? (Reason.CertificateUntrusted, $"the certificate in Secret {name} {why}") : null;
     }
 
     /// <summary>As the store judges a handshake: an intermediate authority in ca.crt is enough.</summary>

@@ -18,7 +18,7 @@ static class CertificateRules
         if (!view.Spec.WithTls().Any())
             return Decision.NothingToDo;
         if (view.SecretsRefused is { } unread)
-            return new Decision.Halt("SecretsUnreadable", $"the certificates cannot be read: {unread}");
+            return new Decision.Halt(Reason.SecretsUnreadable, $"the certificates cannot be read: {unread}");
         Decision waiting = Decision.NothingToDo;
         Decision.Act? refused = null;
         foreach (var side in view.Spec.WithTls())
@@ -126,7 +126,7 @@ static class CertificateRules
             ? Await(
                 diagnosis,
                 (
-                    "SecretDeleting",
+                    Reason.SecretDeleting,
                     $"Secret {name} of an earlier certificate is being deleted, and its finalizers keep it;"
                         + " take them away"
                 )
@@ -165,14 +165,14 @@ static class CertificateRules
     static Decision Await(Diagnosis diagnosis, TlsSide side) =>
         Flaw(diagnosis, side) is { } flaw ? Await(diagnosis, flaw) : Decision.NothingToDo;
 
-    static Decision Await(Diagnosis diagnosis, (string Reason, string Message) flaw) =>
+    static Decision Await(Diagnosis diagnosis, (Reason Reason, string Message) flaw) =>
         diagnosis.View.Formed
             ? new Decision.Decline(flaw.Reason, flaw.Message)
             : new Decision.Halt(flaw.Reason, flaw.Message);
 
     /// <summary>What is wrong with certificates that somebody else keeps or signs, in one word and in a sentence; null
     /// when all is well, and where the operator signs.</summary>
-    public static (string Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side) =>
+    public static (Reason Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side) =>
         diagnosis.View.Spec.Issuer(side)! switch
         {
             { Provided: not null } => GivenCertificates.Flaw(diagnosis, side),
@@ -182,14 +182,14 @@ static class CertificateRules
 
     /// <summary>Why a pod that is made anew would not serve: what it would mount is missing, or would be refused. Null
     /// when all is well.</summary>
-    public static (string Reason, string Message)? Unmountable(Diagnosis diagnosis, MemberHealth member)
+    public static (Reason Reason, string Message)? Unmountable(Diagnosis diagnosis, MemberHealth member)
     {
         var view = diagnosis.View;
         foreach (var side in view.Spec.WithTls())
         {
             if (view.Shown(member.Name, side) is not { } secret)
                 return (
-                    "SecretMissing",
+                    Reason.SecretMissing,
                     $"{member.Name} keeps running as it is: the Secret of its {side.Word()} certificate does not exist"
                 );
             if (

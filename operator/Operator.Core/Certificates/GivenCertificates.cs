@@ -21,7 +21,7 @@ public static class GivenCertificates
     public static string OfOperator(ProvidedCertificatesSpec refs) => (refs.Operator ?? refs.Member).Name;
 
     /// <summary>What is wrong, in one word and in a sentence that says what to do; null when all is well.</summary>
-    internal static (string Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side)
+    internal static (Reason Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
         var (issuer, path) = (view.Spec.Issuer(side)!, $"spec.tls.{side.Word()}.issuer.provided");
@@ -29,7 +29,7 @@ public static class GivenCertificates
         {
             if (!view.Given.TryGetValue(name, out var secret))
                 return (
-                    "SecretMissing",
+                    Reason.SecretMissing,
                     $"Secret {name}, which {path} names, does not exist in namespace {view.Namespace}; make it"
                         + " with tls.crt, tls.key and ca.crt"
                 );
@@ -43,12 +43,12 @@ public static class GivenCertificates
     /// <summary>The first of these names that a member would be dialled by and refused; null when there is
     /// none.</summary>
     /// <param name="secret">With a certificate that has no other flaw.</param>
-    internal static (string Reason, string Message)? NotFor(V1Secret secret, IEnumerable<string> hosts)
+    internal static (Reason Reason, string Message)? NotFor(V1Secret secret, IEnumerable<string> hosts)
     {
         var names = Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry)!.Names;
         return hosts.FirstOrDefault(host => !names.Any(name => IsFor(name, host))) is { } missing
             ? (
-                "SecretInvalid",
+                Reason.SecretInvalid,
                 $"the certificate in Secret {secret.Metadata.Name} is not for {missing}; it has to be for that"
                     + $" name, or for *{missing[missing.IndexOf('.', StringComparison.Ordinal)..]}"
             )

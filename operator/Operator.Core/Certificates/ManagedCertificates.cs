@@ -33,7 +33,7 @@ public static class ManagedCertificates
                 return waiting is null
                     ? new Decision.Act(new Step.Apply(rendered))
                     : new Decision.Decline(
-                        "CertificateNotLoaded",
+                        Reason.CertificateNotLoaded,
                         $"{waiting}; Certificate {wanted.Secret} changes after it"
                     );
             waiting ??= Pending(wanted, there, view.Given.GetValueOrDefault(wanted.Secret))
@@ -68,7 +68,7 @@ public static class ManagedCertificates
     }
 
     /// <summary>What is not there yet, or holds no more; null when all is well.</summary>
-    public static (string Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side)
+    public static (Reason Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
         if (view.ManagedRefused is { } refused)
@@ -85,17 +85,17 @@ public static class ManagedCertificates
                 pending is not null
                 && Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry) is null
             )
-                return ("CertificatePending", pending);
+                return (Reason.CertificatePending, pending);
             if (OwnedSecret.Text(secret, CertificateSecret.AuthorityEntry) is null)
                 return (
-                    "SecretInvalid",
+                    Reason.SecretInvalid,
                     $"Secret {wanted.Secret} has no ca.crt: its issuer does not tell whom to trust, so it"
                         + " cannot serve here"
                 );
             if (CertificateFlaws.Of(secret!, view.ObservedAt, serves: wanted.Member is not null) is { } flaw)
                 return (flaw.Reason, pending is null ? flaw.Message : $"{flaw.Message}; {pending}");
             if (pending is not null)
-                return ("CertificatePending", pending);
+                return (Reason.CertificatePending, pending);
         }
 
         return null;

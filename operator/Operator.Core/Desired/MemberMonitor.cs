@@ -10,8 +10,6 @@ namespace Operator.Core;
 /// </summary>
 public static class MemberMonitor
 {
-    public const string Unreadable = "PodMonitorUnreadable";
-
     const string Cluster = "__meta_kubernetes_pod_label_storecluster_io_cluster";
 
     public static PodMonitor Build(StoreCluster cluster)
@@ -72,7 +70,7 @@ public static class MemberMonitor
         if (!wanted && !known)
             return Decision.NothingToDo;
         if (view.MonitorRefused is { } refused)
-            return new Decision.Decline(Unreadable, refused);
+            return new Decision.Decline(Reason.PodMonitorUnreadable, refused);
         if (!known)
             return new Decision.Act(new Step.NoteMonitor(Monitored: true));
         if (!wanted)

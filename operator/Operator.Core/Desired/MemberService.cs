@@ -40,7 +40,7 @@ static class MemberService
         view.Spec.Services.Members is not null && AddressOf(view.Cluster, member) is null;
 
     public static Decision.Decline Awaited(MemberName member) =>
-        new("AddressPending", $"Service {NameOf(member)} has no address yet; a load balancer has to give it one");
+        new(Reason.AddressPending, $"Service {NameOf(member)} has no address yet; a load balancer has to give it one");
 
     public static Decision Keep(Diagnosis diagnosis)
     {

@@ -11,17 +11,6 @@ public sealed record EtcdCopy
 
     static readonly string[] Stages = [Copying, Following, SwitchingOver];
 
-    static readonly string[] Reasons =
-    [
-        "Unreachable",
-        "ConnectionClosed",
-        "CertificateRefused",
-        "LoginRefused",
-        "CredentialsInvalid",
-        "TooOld",
-        "OwnKubernetes",
-    ];
-
     public string? Stage { get; init; }
     public string? ClusterId { get; init; }
 
@@ -42,10 +31,6 @@ public sealed record EtcdCopy
         {
             Stage = Stages.Contains(Stage) ? Stage : Copying,
             ClusterId = ClusterId is { Length: 16 } id && id.All(char.IsAsciiHexDigitLower) ? id : null,
-            Reason =
-                Reason is null ? null
-                : Reasons.Contains(Reason) ? Reason
-                : "Failed",
             Message = new([.. (Message ?? "").Take(TextMost).Select(letter => char.IsControl(letter) ? ' ' : letter)]),
         };
 }

@@ -63,7 +63,7 @@ public sealed record ClusterView
 
     /// <summary>Why they could not be read: CertManagerMissing, CertManagerForbidden or CertManagerUnreadable, and a
     /// sentence; null when they were.</summary>
-    public (string Reason, string Message)? ManagedRefused { get; init; }
+    public (Reason Reason, string Message)? ManagedRefused { get; init; }
 
     /// <summary>The Secrets that somebody else keeps, people or cert-manager, as far as they exist.</summary>
     public IReadOnlyDictionary<string, V1Secret> Given { get; init; } = new Dictionary<string, V1Secret>();

@@ -185,14 +185,14 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
     )
     {
         if (view.Status.Operation is { Kind: Operations.Remove } leaving && leaving.Member == name.ToString())
-            return new Health(MemberState.Leaving, "Leaving", $"member {name} is being removed");
+            return new Health(MemberState.Leaving, Reason.RemovingMember, $"member {name} is being removed");
         if (set is null)
-            return new Health(MemberState.Missing, "StatefulSetMissing", $"StatefulSet {name} does not exist");
+            return new Health(MemberState.Missing, Reason.StatefulSetMissing, $"StatefulSet {name} does not exist");
         if (set.Spec.Replicas == 0)
-            return new Health(MemberState.NotReady, SuspendRules.Reason, $"member {name} is suspended");
+            return new Health(MemberState.NotReady, Reason.Suspended, $"member {name} is suspended");
         var health = PodHealth.Of(pod, name);
         if (
-            health.Reason == PodHealth.Unschedulable
+            health.Reason == Reason.Unschedulable
             && view.Claims.FirstOrDefault(claim => claim.Metadata.Name == name.Claim)
                 is { Status.Phase: "Pending" } unbound
         )
@@ -202,14 +202,14 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
                 : "the default StorageClass";
             return new Health(
                 MemberState.Starting,
-                PodHealth.VolumePending,
+                Reason.VolumePending,
                 $"volume claim {unbound.Metadata.Name} has no volume yet; {storageClass} has to exist and"
                     + $" provide one ({health.Message})"
             );
         }
 
         if (
-            health.Reason == PodHealth.Unschedulable
+            health.Reason == Reason.Unschedulable
             && view.Homes.GetValueOrDefault(name.Claim) is VolumeHome.Unknown unknown
         )
             return health with
@@ -222,16 +222,16 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
         if (view.Refusals.TryGetValue(name, out var refusal))
             return new Health(
                 MemberState.NotReady,
-                "Refused",
+                Reason.AccessDenied,
                 $"member {name} does not let the operator in:"
                     + $" {refusal}{(view.Auth is null ? "; set spec.auth to what was turned on there" : "")}"
             );
         if (report is null)
-            return new Health(MemberState.NotReady, "Unreachable", $"member {name} does not answer the operator");
+            return new Health(MemberState.NotReady, Reason.Unreachable, $"member {name} does not answer the operator");
         if (report.Leader == 0)
-            return new Health(MemberState.NotReady, "NoLeader", $"member {name} knows of no leader");
+            return new Health(MemberState.NotReady, Reason.NoLeader, $"member {name} knows of no leader");
         if (view.Membership is not null && listed is null)
-            return new Health(MemberState.NotReady, "NotAMember", $"{name} is not in the store's member list");
+            return new Health(MemberState.NotReady, Reason.NotAMember, $"{name} is not in the store's member list");
         return health;
     }
 }

@@ -4,10 +4,8 @@ namespace Operator.Core;
 
 /// <summary>A member that does not come back by itself: its disk or its node is gone.</summary>
 /// <param name="Since">When that began; what healing waits is counted from here.</param>
-public sealed record Loss(string Reason, DateTime Since, string Message)
+public sealed record Loss(Reason Reason, DateTime Since, string Message)
 {
-    public const string NodeLost = "NodeLost";
-
     /// <param name="now">By the operator's clock. Only the end of a pod's grace period is yet to come: whatever else
     /// Kubernetes tells has happened, also where that clock is behind.</param>
     public static Loss? Of(
@@ -22,11 +20,11 @@ public sealed record Loss(string Reason, DateTime Since, string Message)
         if (answers || pod is null)
             return null;
         var unready = Transition(pod, "Ready") ?? pod.Metadata.CreationTimestamp;
-        if (health.Reason is PodHealth.DiskLost or PodHealth.DiskDamaged)
+        if (health.Reason is Reason.DiskLost or Reason.DiskDamaged)
             return new Loss(health.Reason, unready ?? DateTime.MinValue, health.Message);
         if (claim?.Status?.Phase == "Lost")
             return new Loss(
-                PodHealth.DiskLost,
+                Reason.DiskLost,
                 unready ?? DateTime.MinValue,
                 $"volume claim {claim.Metadata.Name} has lost its volume"
             );
@@ -41,7 +39,7 @@ public sealed record Loss(string Reason, DateTime Since, string Message)
             return silent;
         return due < now
             ? new Loss(
-                NodeLost,
+                Reason.NodeLost,
                 due,
                 $"pod {pod.Metadata.Name} should have ended on node {pod.Spec?.NodeName}, whose kubelet does not say so"
             )
@@ -61,12 +59,12 @@ public sealed record Loss(string Reason, DateTime Since, string Message)
             : home switch
             {
                 VolumeHome.Gone when scheduled.LastTransitionTime is { } since => new Loss(
-                    NodeLost,
+                    Reason.NodeLost,
                     since,
                     $"the node that holds the volume of pod {pod.Metadata.Name} is gone"
                 ),
                 VolumeHome.Silent silent => new Loss(
-                    NodeLost,
+                    Reason.NodeLost,
                     silent.Since,
                     $"node {silent.Node}, which holds the volume of pod {pod.Metadata.Name}, is silent"
                 ),
@@ -86,7 +84,7 @@ public sealed record Loss(string Reason, DateTime Since, string Message)
             && !KubeletWaits(pod)
             && Conditions.Find(pod, "Ready")?.Status == "False"
             && since is { } began
-            ? new Loss(NodeLost, began, $"node {pod.Spec?.NodeName} of pod {pod.Metadata.Name} is silent")
+            ? new Loss(Reason.NodeLost, began, $"node {pod.Spec?.NodeName} of pod {pod.Metadata.Name} is silent")
             : null;
     }
 

@@ -6,14 +6,12 @@ namespace Operator.Core;
 /// <param name="Reason">In one word.</param>
 /// <param name="Message">What is wrong with which Secret, and what to do. It tells nothing of what the Secret holds:
 /// who writes StoreClusters may not be allowed to read it.</param>
-public sealed record SecretFlaw(string Reason, string Message);
+public sealed record SecretFlaw(Reason Reason, string Message);
 
 /// <summary>The Secrets that a spec names for backups and for pulling images. They are looked at while the cluster
 /// forms: agents say what theirs lack only later, and kubelets say nothing of one that is missing.</summary>
 public static class NamedSecrets
 {
-    internal const string Missing = "SecretMissing";
-    const string Invalid = "SecretInvalid";
     const int KeyBytes = 32;
 
     static readonly string[] OfS3 = ["access-key-id", "secret-access-key"];
@@ -59,7 +57,7 @@ public static class NamedSecrets
         (spec.PodTemplate?.Spec?.ImagePullSecrets ?? []).FirstOrDefault(secret => !there.ContainsKey(secret.Name))
             is { Name: var name }
             ? new SecretFlaw(
-                Missing,
+                Reason.SecretMissing,
                 $"Secret {name} does not exist, and spec.podTemplate.spec.imagePullSecrets names it; make it:"
                     + $" kubectl create secret docker-registry {name} -n {@namespace}"
                     + " --docker-server=... --docker-username=... --docker-password=..."
@@ -80,10 +78,13 @@ public static class NamedSecrets
         if (target.S3 is null)
             return OfAzure.Any(entry => Entry(secret, entry) is not null)
                 ? null
-                : new SecretFlaw(Invalid, $"Secret {name} has none of {string.Join(", ", OfAzure)}; add one of them");
+                : new SecretFlaw(
+                    Reason.SecretInvalid,
+                    $"Secret {name} has none of {string.Join(", ", OfAzure)}; add one of them"
+                );
         return OfS3.FirstOrDefault(entry => Entry(secret, entry) is null) is { } lacks
             ? new SecretFlaw(
-                Invalid,
+                Reason.SecretInvalid,
                 $"Secret {name} has no {lacks}; backups need {OfS3[0]} and {OfS3[1]}, spelled like this"
             )
             : null;
@@ -99,13 +100,16 @@ public static class NamedSecrets
             return null;
         if (!there.TryGetValue(authority.Name, out var secret))
             return new SecretFlaw(
-                Missing,
+                Reason.SecretMissing,
                 $"Secret {authority.Name} does not exist; make it with the authority of the backups' server:"
                     + $" kubectl create secret generic {authority.Name} -n {@namespace}"
                     + $" --from-file={authority.Key}=FILE"
             );
         return Entry(secret, authority.Key) is null
-            ? new SecretFlaw(Invalid, $"Secret {authority.Name} has no {authority.Key}; add it, or name another key")
+            ? new SecretFlaw(
+                Reason.SecretInvalid,
+                $"Secret {authority.Name} has no {authority.Key}; add it, or name another key"
+            )
             : null;
     }
 
@@ -125,7 +129,7 @@ public static class NamedSecrets
             + $" {KeyBytes}), and keep it elsewhere, too";
         if (!there.TryGetValue(key.Name, out var secret))
             return new SecretFlaw(
-                Missing,
+                Reason.SecretMissing,
                 $"Secret {key.Name} does not exist; make it with the key that "
                     + (
                         isInUse
@@ -135,13 +139,13 @@ public static class NamedSecrets
             );
         if (Entry(secret, key.Key) is not { } content)
             return new SecretFlaw(
-                Invalid,
+                Reason.SecretInvalid,
                 $"Secret {key.Name} has no {key.Key}; add it, or name another in spec.backup.encryptionKeySecretRef.key"
             );
         return IsKey(content)
             ? null
             : new SecretFlaw(
-                Invalid,
+                Reason.SecretInvalid,
                 $"{key.Key} of Secret {key.Name} is no encryption key, which is {KeyBytes} bytes, or these in"
                     + " hexadecimal or base64;"
                     + $" {(isInUse ? "put in the one that the backups were made with" : $"make another one: {make}")}"
@@ -150,7 +154,7 @@ public static class NamedSecrets
 
     static SecretFlaw Absent(string name, string @namespace, string what, IEnumerable<string> entries) =>
         new(
-            Missing,
+            Reason.SecretMissing,
             $"Secret {name} does not exist; make it with {what}: kubectl create secret generic {name} -n {@namespace}"
                 + $" {string.Join(' ', entries.Select(entry => $"--from-literal={entry}=..."))}"
         );

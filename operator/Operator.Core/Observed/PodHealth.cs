@@ -15,7 +15,7 @@ public enum MemberState
 
 /// <param name="Reason">One word, empty when ready.</param>
 /// <param name="Message">A sentence that names the pod and what is wrong with it.</param>
-public readonly record struct Health(MemberState State, string Reason = "", string Message = "")
+public readonly record struct Health(MemberState State, Reason Reason = default, string Message = "")
 {
     public string Message { get; init; } = BoundedText.Of(Message);
 }
@@ -23,16 +23,8 @@ public readonly record struct Health(MemberState State, string Reason = "", stri
 /// <summary>What the kubelet and the scheduler say about a member's pod, in the words that go to status.</summary>
 public static class PodHealth
 {
-    public const string ImagePullFailed = "ImagePullFailed";
-
-    public const string CrashLooping = "CrashLooping";
-
-    public const string DiskLost = "DiskLost";
-
     /// <summary>What the store says when it is sealed (<see cref="Ticket"/>) and finds nothing on its disk.</summary>
     const string DiskLostWords = "its disk is empty";
-
-    public const string DiskDamaged = "DiskDamaged";
 
     /// <summary>What the store advises when files that it needs are damaged.</summary>
     static readonly IReadOnlyList<string> DamagedWords =
@@ -43,16 +35,6 @@ public static class PodHealth
 
     /// <summary>How often it has to say so: a disk may fail to answer for a moment.</summary>
     const int DamagedStarts = 3;
-
-    public const string Unschedulable = "Unschedulable";
-    public const string PodMissing = "PodMissing";
-    public const string VolumePending = "VolumePending";
-    public const string Starting = "Starting";
-    const string ReadinessFailed = "ReadinessFailed";
-
-    public const string RestoreFailed = "RestoreFailed";
-    public const string Restoring = "Restoring";
-    public const string FollowingEtcd = "FollowingEtcd";
 
     static readonly HashSet<string> ImageReasons =
     [
@@ -74,8 +56,8 @@ public static class PodHealth
     public static bool IsStuck(V1Pod pod, MemberName member, DateTime now) =>
         Of(pod, member) switch
         {
-            { State: MemberState.Failed } or { Reason: Unschedulable } => true,
-            { State: MemberState.Starting } or { Reason: ReadinessFailed } => Conditions
+            { State: MemberState.Failed } or { Reason: Reason.Unschedulable } => true,
+            { State: MemberState.Starting } or { Reason: Reason.ReadinessFailed } => Conditions
                 .Find(pod, "Ready")
                 ?.LastTransitionTime
                 is { } since
@@ -88,25 +70,25 @@ public static class PodHealth
 
     /// <summary>Whether it gets nowhere for a reason of its own: its image, its node, its end.</summary>
     public static bool CannotStart(V1Pod pod, MemberName member) =>
-        Of(pod, member) is { State: MemberState.Failed } or { Reason: Unschedulable };
+        Of(pod, member) is { State: MemberState.Failed } or { Reason: Reason.Unschedulable };
 
     public static Health Of(V1Pod? pod, MemberName member)
     {
         if (pod is null)
             return new Health(
                 MemberState.Missing,
-                PodMissing,
+                Reason.PodMissing,
                 $"pod {member.Pod} does not exist yet; should it stay so, kubectl describe statefulset"
                     + $" {member} says why (a quota, say, or a ServiceAccount that is not there)"
             );
         if (pod.Metadata.DeletionTimestamp is not null)
-            return new Health(MemberState.NotReady, "Terminating", $"pod {member.Pod} is being deleted");
+            return new Health(MemberState.NotReady, Reason.PodTerminating, $"pod {member.Pod} is being deleted");
         var container = pod.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == "store");
         if (LastWords(container)?.Contains(DiskLostWords, StringComparison.Ordinal) == true)
         {
             return new Health(
                 MemberState.Failed,
-                DiskLost,
+                Reason.DiskLost,
                 $"pod {member.Pod}: its disk is empty though {member} has been a member before"
             );
         }
@@ -118,7 +100,7 @@ public static class PodHealth
         )
             return new Health(
                 MemberState.Failed,
-                DiskDamaged,
+                Reason.DiskDamaged,
                 $"pod {member.Pod}: files of {member} are damaged. A new member takes its place if the others"
                     + $" are a quorum without it{Tail(words)}"
             );
@@ -127,11 +109,11 @@ public static class PodHealth
         if (container?.State?.Waiting is { Reason: { } waiting } wait && !NormalWaits.Contains(waiting))
             return OfWaiting(pod, member, container, wait);
         if (container?.State?.Terminated is { } ended)
-            return new Health(MemberState.Failed, "Exited", $"{Exited(member, ended)}{Tail(ended.Message)}");
+            return new Health(MemberState.Failed, Reason.Exited, $"{Exited(member, ended)}{Tail(ended.Message)}");
         if (Conditions.Find(pod, "PodScheduled") is { Status: "False" } unscheduled)
             return new Health(
                 MemberState.Starting,
-                Unschedulable,
+                Reason.Unschedulable,
                 $"pod {member.Pod} cannot be scheduled: {unscheduled.Message}"
             );
         if (Conditions.Find(pod, "Ready")?.Status == "True")
@@ -139,12 +121,12 @@ public static class PodHealth
         if (container?.Started != true)
             return new Health(
                 MemberState.Starting,
-                Starting,
+                Reason.Starting,
                 $"pod {member.Pod} is starting{Tail(container?.State?.Waiting?.Reason)}"
             );
         return new Health(
             MemberState.NotReady,
-            ReadinessFailed,
+            Reason.ReadinessFailed,
             Beside(pod, member) ?? $"pod {member.Pod} runs but does not answer its readiness probe"
         );
     }
@@ -176,11 +158,11 @@ public static class PodHealth
         if ((restore.State?.Terminated ?? restore.LastState?.Terminated) is { ExitCode: not 0 } failed)
             return new Health(
                 MemberState.Failed,
-                RestoreFailed,
+                Reason.RestoreFailed,
                 $"pod {member.Pod} cannot restore the backup (exit code {failed.ExitCode}){Tail(Words(failed, pod))}"
             );
         return restore.State?.Running is not null
-            ? new Health(MemberState.Starting, Restoring, $"pod {member.Pod} is restoring the backup")
+            ? new Health(MemberState.Starting, Reason.Restoring, $"pod {member.Pod} is restoring the backup")
             : null;
     }
 
@@ -197,13 +179,13 @@ public static class PodHealth
         {
             { State.Running: not null } => new Health(
                 MemberState.Starting,
-                FollowingEtcd,
+                Reason.FollowingEtcd,
                 $"pod {member.Pod} follows etcd, and serves nobody until it takes its place"
             ),
             { State: var now, LastState: var before } when (now?.Terminated ?? before?.Terminated) is { } ended =>
                 new Health(
                     MemberState.Failed,
-                    "Exited",
+                    Reason.Exited,
                     $"pod {member.Pod} cannot copy etcd (exit code {ended.ExitCode}){Tail(ended.Message)}"
                 ),
             _ => null,
@@ -215,7 +197,7 @@ public static class PodHealth
         {
             return new Health(
                 MemberState.Failed,
-                ImagePullFailed,
+                Reason.ImagePullFailed,
                 $"{PullFailed(pod, member)}: {wait.Message ?? wait.Reason}. If the name is wrong, correct"
                     + " spec.image or the chart's defaults.storeImage"
             );
@@ -224,10 +206,14 @@ public static class PodHealth
         return wait.Reason == "CrashLoopBackOff" && container.LastState?.Terminated is { } ended
             ? new Health(
                 MemberState.Failed,
-                CrashLooping,
+                Reason.CrashLooping,
                 $"{Exited(member, ended)}{Tail(ended.Message)}; see kubectl logs {member.Pod}"
             )
-            : new Health(MemberState.Failed, wait.Reason, $"pod {member.Pod}: {wait.Message ?? wait.Reason}");
+            : new Health(
+                MemberState.Failed,
+                Reason.ContainerFailed,
+                $"pod {member.Pod}: {wait.Reason}{Tail(wait.Message)}"
+            );
     }
 
     /// <summary>What the kubelet says by turns while nothing comes of it, one attempt after the other, is kept as it
@@ -238,7 +224,7 @@ public static class PodHealth
     public static Health KeepCause(Health health, V1Pod? pod, MemberName member, MemberStatus? before, DateTime now) =>
         (before?.Reason, health.Reason) switch
         {
-            (ImagePullFailed, ImagePullFailed)
+            (Reason.ImagePullFailed, Reason.ImagePullFailed)
                 when before.Message!.StartsWith(PullFailed(pod!, member), StringComparison.Ordinal)
                     && pod!.Status.ContainerStatuses.Any(container =>
                         container.State?.Waiting?.Reason == "ImagePullBackOff"
@@ -246,16 +232,16 @@ public static class PodHealth
             {
                 Message = before.Message,
             },
-            (CrashLooping, CrashLooping) => SaysTheSame(before.Message!, health.Message)
+            (Reason.CrashLooping, Reason.CrashLooping) => SaysTheSame(before.Message!, health.Message)
                 ? health with
                 {
                     Message = before.Message!,
                 }
                 : health,
-            (CrashLooping, "Exited" or Starting or ReadinessFailed)
+            (Reason.CrashLooping, Reason.Exited or Reason.Starting or Reason.ReadinessFailed)
                 when IsNextAttempt(pod!, member, before.Message!, now) => new Health(
                 MemberState.Failed,
-                CrashLooping,
+                Reason.CrashLooping,
                 before.Message!
             ),
             _ => health,
@@ -302,7 +288,7 @@ public static class PodHealth
     /// <summary>An empty disk mostly means that somebody deleted the claim: then it is younger than the
     /// member.</summary>
     public static Health WithClaim(Health health, V1StatefulSet set, V1PersistentVolumeClaim? claim) =>
-        health.Reason == DiskLost
+        health.Reason == Reason.DiskLost
         && claim?.Metadata.CreationTimestamp is { } made
         && set.Metadata.CreationTimestamp is { } began
         && made > began + StuckAfter
@@ -326,7 +312,7 @@ public static class PodHealth
         Conditions.Find(pod, "Ready") switch
         {
             { Status: "True" } => null,
-            { LastTransitionTime: { } since } when health.Reason != CrashLooping => since,
+            { LastTransitionTime: { } since } when health.Reason != Reason.CrashLooping => since,
             _ => pod.Metadata.CreationTimestamp,
         };
 

@@ -8,7 +8,7 @@ namespace Operator.Core;
 /// <param name="Version">Names this content; null when it cannot be used.</param>
 /// <param name="Reason">Why not, in one word; empty when it can.</param>
 /// <param name="Message">Why not, and what to do.</param>
-public sealed record RootSecret(string? Version, string Reason = "", string Message = "")
+public sealed record RootSecret(string? Version, Reason Reason = default, string Message = "")
 {
     public static (RootSecret Root, string? Password) Read(
         SecretKeyReference wanted,
@@ -20,7 +20,7 @@ public sealed record RootSecret(string? Version, string Reason = "", string Mess
             return (
                 new(
                     null,
-                    "RootSecretMissing",
+                    Reason.RootSecretMissing,
                     $"Secret {wanted.Name} does not exist; make it with root's password under the key"
                         + $" {wanted.Key}: kubectl create secret generic {wanted.Name} -n {@namespace}"
                         + $" --from-literal={wanted.Key}=..."
@@ -31,7 +31,7 @@ public sealed record RootSecret(string? Version, string Reason = "", string Mess
             return (
                 new(
                     null,
-                    "RootSecretKeyMissing",
+                    Reason.RootSecretKeyMissing,
                     $"Secret {wanted.Name} has no key {wanted.Key}; add it, or name another in"
                         + " spec.auth.rootSecretRef.key"
                 ),
@@ -41,7 +41,7 @@ public sealed record RootSecret(string? Version, string Reason = "", string Mess
             return (
                 new(
                     null,
-                    "RootPasswordUnusable",
+                    Reason.RootPasswordUnusable,
                     $"the key {wanted.Key} of Secret {wanted.Name} is empty, or holds a line break or another"
                         + " character that cannot be typed; make the Secret with --from-literal"
                 ),
@@ -53,7 +53,7 @@ public sealed record RootSecret(string? Version, string Reason = "", string Mess
     public static RootSecret Unreadable(SecretKeyReference wanted, string @namespace, string error) =>
         new(
             null,
-            "RootSecretUnreadable",
+            Reason.RootSecretUnreadable,
             $"the operator cannot read Secret {wanted.Name}; in namespace {@namespace} it needs the right to"
                 + " read and write Secrets. Give it: kubectl create rolebinding store-operator-secrets -n"
                 + $" {@namespace} --clusterrole=store-operator-secrets"

@@ -5,7 +5,7 @@ namespace Operator.Core;
 /// <summary>A warning that Kubernetes gave about one of the cluster's objects, as an event: the only place where it
 /// says why a pod is not made, a volume not provided or a Secret not mounted.</summary>
 /// <param name="Uid">Of the object.</param>
-public sealed record WarningEvent(string Uid, string Reason, string Message)
+public sealed record WarningEvent(string Uid, string EventReason, string Message)
 {
     /// <summary>How long an object may be on its way before anybody is asked what keeps it.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -15,13 +15,11 @@ public sealed record WarningEvent(string Uid, string Reason, string Message)
     public static string? Subject(MemberName member, V1StatefulSet set, V1Pod? pod, V1PersistentVolumeClaim? claim) =>
         PodHealth.Of(pod, member).Reason switch
         {
-            PodHealth.PodMissing when set.Spec.Replicas == 0 => null,
-            PodHealth.PodMissing => set.Metadata.Uid,
+            Reason.PodMissing when set.Spec.Replicas == 0 => null,
+            Reason.PodMissing => set.Metadata.Uid,
             // Its pod waits for the volume, also where no scheduler has said so.
-            PodHealth.Unschedulable or PodHealth.Starting when claim is { Status.Phase: "Pending" } => claim
-                .Metadata
-                .Uid,
-            PodHealth.Starting => pod!.Metadata.Uid,
+            Reason.Unschedulable or Reason.Starting when claim is { Status.Phase: "Pending" } => claim.Metadata.Uid,
+            Reason.Starting => pod!.Metadata.Uid,
             _ => null,
         };
 
@@ -43,24 +41,24 @@ public sealed record WarningEvent(string Uid, string Reason, string Message)
     ) =>
         health.Reason switch
         {
-            PodHealth.PodMissing when Of(all, set, "FailedCreate") is { } said => new Health(
+            Reason.PodMissing when Of(all, set, "FailedCreate") is { } said => new Health(
                 MemberState.Failed,
-                said.Contains("exceeded quota", StringComparison.Ordinal) ? "QuotaExceeded" : "PodRefused",
+                said.Contains("exceeded quota", StringComparison.Ordinal) ? Reason.QuotaExceeded : Reason.PodRejected,
                 $"StatefulSet {member} cannot make pod {member.Pod}: {said}"
             ),
-            PodHealth.VolumePending
-            or PodHealth.Starting
+            Reason.VolumePending
+            or Reason.Starting
                 when claim is { Status.Phase: "Pending" } && Of(all, claim, "ProvisioningFailed") is { } said =>
                 new Health(
                     MemberState.Failed,
-                    PodHealth.VolumePending,
+                    Reason.ProvisioningFailed,
                     $"volume claim {member.Claim} gets no volume: {said}"
                 ),
-            PodHealth.Starting
+            Reason.Starting
                 when pod is not null
                     && (Of(all, pod, "FailedMount") ?? Of(all, pod, "FailedAttachVolume")) is { } said => new Health(
                 MemberState.Failed,
-                "MountFailed",
+                Reason.MountFailed,
                 $"pod {member.Pod} cannot mount a volume: {said}"
             ),
             _ => health,
@@ -69,7 +67,7 @@ public sealed record WarningEvent(string Uid, string Reason, string Message)
     /// <summary>The kubelet says "secret X not found" and "timed out waiting" by turns: the first names the
     /// cause.</summary>
     static string? Of(IReadOnlyList<WarningEvent> all, k8s.IKubernetesObject<V1ObjectMeta> item, string reason) =>
-        all.Where(warning => warning.Uid == item.Metadata.Uid && warning.Reason == reason)
+        all.Where(warning => warning.Uid == item.Metadata.Uid && warning.EventReason == reason)
             .OrderByDescending(warning => warning.Message.Contains("not found", StringComparison.Ordinal))
             .ThenBy(warning => warning.Message, StringComparer.Ordinal)
             .FirstOrDefault()

@@ -18,7 +18,7 @@ static class Agreement
         {
             var decision = rule(diagnosis);
             return decision is Decision.Act { Step: not Step.FinishOperation } && Lacks(diagnosis) is { } lack
-                ? new Decision.Halt("MembersDisagree", lack)
+                ? new Decision.Halt(Reason.MembersDisagree, lack)
                 : decision;
         };
 

@@ -3,8 +3,6 @@ namespace Operator.Core;
 /// <summary>Turning authentication on and off, and keeping root's password what the Secret says.</summary>
 static class AuthRules
 {
-    public const string LockedOut = "LockedOut";
-
     /// <summary>
     /// On, once the cluster has formed:
     ///   1. status says that authentication is the operator's doing;
@@ -22,7 +20,9 @@ static class AuthRules
         if (diagnosis.View.Auth is not { } auth)
             return Decision.NothingToDo;
         if (auth is { Enabled: true, LoggedInAs: LoginUser.None })
-            return auth.Refused ? new Decision.Halt(LockedOut, Locked(diagnosis.View, auth)) : Decision.NothingToDo;
+            return auth.Refused
+                ? new Decision.Halt(Reason.LockedOut, Locked(diagnosis.View, auth))
+                : Decision.NothingToDo;
         if (KeepLogin(diagnosis.View, auth) is { } keep)
             return keep;
         if (Unusable(diagnosis.View, auth) is { } decline)
@@ -56,7 +56,7 @@ static class AuthRules
             return new Decision.Decline(root.Reason, root.Message);
         return auth.LoginSecretUnread is { } error
             ? new Decision.Decline(
-                "LoginSecretUnreadable",
+                Reason.LoginSecretUnreadable,
                 $"the operator cannot read its own Secret {OwnLogin.Operator.SecretOf(view.Name)}: {error}"
             )
             : null;
@@ -92,7 +92,7 @@ static class AuthRules
                 : Decision.NothingToDo;
         if (agents.SecretUnread is { } error)
             return new Decision.Decline(
-                "AgentLoginUnreadable",
+                Reason.AgentLoginUnreadable,
                 $"the operator cannot read its Secret {OwnLogin.Agents.SecretOf(view.Name)}, with which backup"
                     + $" agents log in: {error}"
             );
@@ -113,7 +113,7 @@ static class AuthRules
     public static Decision.Decline? RoleUnknown(AgentsAccess agents) =>
         agents.WithoutRole.Count > 0
             ? new Decision.Decline(
-                "BackupRoleUnknown",
+                Reason.BackupRoleUnknown,
                 $"backup agents get no login while a member does not know the role {OwnLogin.BackupRole}:"
                     + $" {string.Join(", ", agents.WithoutRole)}; every version of the store knows it, so see what runs"
                     + " there"

@@ -16,10 +16,10 @@ public abstract record Decision
     }
 
     /// <summary>The rule would act but may not; later rules may still.</summary>
-    public sealed record Decline(string Reason, string Message) : Decision;
+    public sealed record Decline(Reason Reason, string Message) : Decision;
 
     /// <summary>Neither this rule nor any later one may act.</summary>
-    public sealed record Halt(string Reason, string Message) : Decision;
+    public sealed record Halt(Reason Reason, string Message) : Decision;
 
     public static readonly Decision NothingToDo = new Pass();
 }
@@ -41,14 +41,12 @@ public enum Need
 }
 
 /// <summary>A named row of the planner's table.</summary>
-public sealed record Rule(string Name, Func<Diagnosis, Decision> Decide, Need Need = Need.Never);
+public sealed record Rule(RuleId Id, Func<Diagnosis, Decision> Decide, Need Need = Need.Never);
 
 /// <param name="Step">What to do now; null when nothing is to be done, or nothing may be.</param>
 /// <param name="Rule">The rule that the step or the halt came from; "Steady" when no rule wanted anything.</param>
-public sealed record Plan(Step? Step, string Rule, IReadOnlyList<BlockedStatus> Blocked)
+public sealed record Plan(Step? Step, RuleId Rule, IReadOnlyList<BlockedStatus> Blocked)
 {
-    public const string Steady = "Steady";
-
     /// <summary>What was refused a while ago: to be tried again while there is nothing else to do.</summary>
     public Step? Again { get; init; }
 }

@@ -54,7 +54,7 @@ static class FormationRules
     static Decision.Halt? LeftByRepair(ClusterView view) =>
         FormerData.Of(view, repaired: true).FirstOrDefault(data => !IsLeftAlone(view.Spec, data)) is { } left
             ? new Decision.Halt(
-                "VolumesKept",
+                Reason.VolumesKept,
                 $"volumes of cluster {left.Mark.ClusterId} are kept"
                     + $" ({string.Join(", ", left.Members.Select(member => member.Claim))}). A StoreRestore had it"
                     + " go on without them, and the volume that it went on with is gone. "
@@ -72,7 +72,7 @@ static class FormationRules
         return claims.Count == 0
             ? null
             : new Decision.Halt(
-                "VolumesKept",
+                Reason.VolumesKept,
                 "volume claims have the names of this cluster's, and not its labels, by which the operator finds them."
                     + $" Run kubectl label pvc {string.Join(' ', claims.Select(claim => claim.Name))}"
                     + $" -n {view.Namespace} --overwrite {Labels.ManagedByOperator} {Labels.Cluster}={view.Name}."
@@ -94,7 +94,7 @@ static class FormationRules
             return null;
         var former = FormerMember(claims[0]);
         return new Decision.Halt(
-            "VolumesKept",
+            Reason.VolumesKept,
             $"volume claim {claims[0].Name} was copied from that of {former}. Only a member of that name finds the data"
                 + $" on its volume. To use it, make claim data-{former}-0 for it instead, and apply the StoreCluster"
                 + " that it belongs to. This one can begin with a backup of that (spec.bootstrap.restore). To start"
@@ -136,7 +136,7 @@ static class FormationRules
             return null;
         var scheme = view.PeerScheme == "https" ? $" {Annotations.PeerScheme}=https" : "";
         return new Decision.Halt(
-            "VolumesKept",
+            Reason.VolumesKept,
             "volume claims have the names of this cluster's, and do not say whose data they hold. Each has to have the"
                 + " volume that the claim of its name had before: a member finds no other's data. To go on with that"
                 + $" data, run kubectl annotate pvc {string.Join(' ', claims.Select(claim => claim.Name))}"
@@ -151,7 +151,7 @@ static class FormationRules
         // It took etcd's place once, perhaps for a trial, and etcd has gone on since.
         if (kept.Formed && view.Spec.Bootstrap?.Etcd is { SwitchOver: false })
             return new Decision.Halt(
-                "VolumesKept",
+                Reason.VolumesKept,
                 $"volumes of cluster {kept.Mark.ClusterId ?? "that took etcd's place before"} are kept"
                     + $" ({string.Join(", ", kept.Members.Select(member => member.Claim))}). "
                     + "To go on with them, set spec.bootstrap.etcd.switchOver: true. To copy etcd anew and keep"
@@ -159,7 +159,7 @@ static class FormationRules
             );
         if (kept.Mark.PeerScheme != view.PeerScheme)
             return new Decision.Halt(
-                "VolumesKept",
+                Reason.VolumesKept,
                 $"volumes of cluster {kept.Mark.ClusterId ?? "that never formed"} are kept"
                     + $" ({string.Join(", ", kept.Members.Select(member => member.Claim))}), whose members talk"
                     + $" {kept.Mark.PeerScheme}. "
@@ -218,7 +218,7 @@ static class FormationRules
             )
                 ? new Decision.Act(new Step.LatchFormed(membership.ClusterId))
                 : new Decision.Halt(
-                    "PodStopping",
+                    Reason.PodTerminating,
                     "pods of an earlier StoreCluster of this name still answer; they are waited for until they"
                         + " have ended"
                 );
@@ -232,13 +232,13 @@ static class FormationRules
             return new Decision.Act(new Step.TakeUp(kept));
         if (diagnosis.Members.Any(HasJoined))
             return new Decision.Halt(
-                "StatusLost",
+                Reason.StatusLost,
                 "members exist that have joined a cluster; waiting for one of them to answer instead of"
                     + " forming another cluster"
             );
         if (view.Status.Restoration is null && RestoreSource.Of(view) is null && diagnosis.Members.Any(IsRestoring))
             return new Decision.Halt(
-                "StatusLost",
+                Reason.StatusLost,
                 $"epoch {view.Epoch} began with a StoreRestore that is gone, as is what status said of it;"
                     + " nothing is formed in its place. Make another StoreRestore, with from and clusterID"
             );
@@ -253,7 +253,7 @@ static class FormationRules
             return left;
         if (seed.Set is null && VolumeRules.IsDisposable(view, seed.Claim))
             return new Decision.Halt(
-                PodHealth.VolumePending,
+                Reason.VolumePending,
                 $"volume claim {seed.Name.Claim} never had a volume, and is made anew"
             );
         if (seed.Set is null)
@@ -291,7 +291,7 @@ static class FormationRules
                 new Step.TakeUp(new FormerData(DataMark.Of(view.Cluster, view.Status.ClusterToken!), [seed.Name]))
             );
         return new Decision.Halt(
-            seed.Health.Reason == PodHealth.FollowingEtcd ? PodHealth.FollowingEtcd : "SeedStarting",
+            seed.Health.Reason == Reason.FollowingEtcd ? Reason.FollowingEtcd : Reason.Bootstrapping,
             seed.Health.Message.Length > 0 ? seed.Health.Message : $"waiting for {seed.Name} to form the cluster"
         );
     }

@@ -32,16 +32,16 @@ static class HealingRules
         var (healing, due) = (diagnosis.View.Spec.Healing, Due(diagnosis.View.Spec.Healing, lost.Loss!));
         if (healing.Mode == HealingSpec.Manual)
             return new Decision.Decline(
-                "HealingIsManual",
+                Reason.ManualHealing,
                 $"{lost.Loss!.Message}; spec.healing.mode is Manual, so {lost.Name} is not replaced"
             );
         if (diagnosis.View.ObservedAt < due)
             return new Decision.Decline(
-                "WaitingForReturn",
+                Reason.FailoverDelay,
                 $"{lost.Loss!.Message}; {Until(diagnosis.View, lost, due)}"
             );
         return Endangered(diagnosis, lost) is { } danger
-            ? new Decision.Decline("QuorumAtRisk", $"{lost.Loss!.Message}; {lost.Name} is not replaced: {danger}")
+            ? new Decision.Decline(Reason.QuorumAtRisk, $"{lost.Loss!.Message}; {lost.Name} is not replaced: {danger}")
             : new Decision.Act(new Step.StartRemoval(lost.Name, lost.Loss!.Reason, lost.Loss.Message));
     }
 
@@ -57,7 +57,7 @@ static class HealingRules
 
     public static DateTime Due(HealingSpec healing, Loss loss)
     {
-        var seconds = loss.Reason == Loss.NodeLost ? healing.NodeLostAfterSeconds : healing.DiskLostAfterSeconds;
+        var seconds = loss.Reason == Reason.NodeLost ? healing.NodeLostAfterSeconds : healing.DiskLostAfterSeconds;
         return loss.Since > DateTime.MaxValue.AddSeconds(-seconds) ? DateTime.MaxValue : loss.Since.AddSeconds(seconds);
     }
 

@@ -8,8 +8,6 @@ static class MembershipRules
     /// store itself decides again.</summary>
     const ulong CaughtUpEntries = 1000;
 
-    public const string ScaledDown = "ScaledDown";
-
     /// <summary>How long after the end of its grace period a removed member's pod is waited for.</summary>
     static readonly TimeSpan EndMargin = TimeSpan.FromSeconds(10);
 
@@ -28,7 +26,7 @@ static class MembershipRules
                 : LeaveList(diagnosis, leaving, listed);
         if (Agreement.StillServes(diagnosis, leaving.Name))
             return new Decision.Halt(
-                "MemberServes",
+                Reason.MemberServes,
                 $"{leaving.Name} is said to be removed, and still serves as a member; nothing of it is deleted"
             );
         if (leaving.Set is { Metadata.DeletionTimestamp: null } set)
@@ -51,7 +49,7 @@ static class MembershipRules
                 }
             );
         if (leaving.Pod is not null)
-            return new Decision.Halt("PodStopping", $"waiting for pod {leaving.Name.Pod} to end");
+            return new Decision.Halt(Reason.PodTerminating, $"waiting for pod {leaving.Name.Pod} to end");
         return Mark(diagnosis.View, leaving, diagnosis.View.Spec.Storage.RetentionPolicy.WhenScaled)
             ?? new Decision.Act(new Step.FinishRemoval());
     }
@@ -86,14 +84,14 @@ static class MembershipRules
             return Serves(leaving) && diagnosis.Voters.Any(other => other.Health.State == MemberState.Failed)
                 ? new Decision.Act(new Step.FinishOperation())
                 : new Decision.Halt(
-                    "QuorumAtRisk",
+                    Reason.QuorumAtRisk,
                     $"without {leaving.Name} only {healthyOthers} of {others} voters would serve, which is no quorum"
                 );
         if (diagnosis.Leader?.Name == leaving.Name)
         {
             return HandOver(diagnosis, leaving) is { } handOver
                 ? new Decision.Act(handOver)
-                : new Decision.Halt("NoSuccessor", $"{leaving.Name} leads and no other voter serves");
+                : new Decision.Halt(Reason.NoSuccessor, $"{leaving.Name} leads and no other voter serves");
         }
 
         return Mark(diagnosis.View, leaving, DataMark.Leaving)
@@ -116,7 +114,7 @@ static class MembershipRules
             : new Decision.Act(
                 new Step.StartRemoval(
                     gone.Name,
-                    "RemovedElsewhere",
+                    Reason.RemovedElsewhere,
                     "it was taken out of the member list, as etcdctl member remove does"
                 )
             );
@@ -140,20 +138,24 @@ static class MembershipRules
         // The wish was taken back before the member became a voter.
         if (diagnosis.Voters.Count() >= Wanted(diagnosis))
             return new Decision.Act(
-                new Step.StartRemoval(joining.Name, ScaledDown, "it was no longer wanted before it became a voter")
+                new Step.StartRemoval(
+                    joining.Name,
+                    Reason.ScaledDown,
+                    "it was no longer wanted before it became a voter"
+                )
             );
         if (joining.Listed is null)
             return Add(diagnosis, joining.Name);
         if (joining.Listed is not { Started: true } || joining.Report is null)
             return (Decision?)VolumeRules.MakeRoom(diagnosis, joining)
                 ?? new Decision.Halt(
-                    "LearnerStarting",
+                    Reason.LearnerStarting,
                     joining.Health.Message.Length > 0 ? joining.Health.Message : $"waiting for {joining.Name} to join"
                 );
         return CaughtUp(diagnosis, joining)
             ? new Decision.Act(new Step.Promote(joining.Name, joining.Listed.Id))
             : new Decision.Halt(
-                "LearnerCatchingUp",
+                Reason.LearnerCatchingUp,
                 $"{joining.Name} has yet to apply what the leader has; status.members.lagEntries says how much"
             );
     }
@@ -163,7 +165,10 @@ static class MembershipRules
         if (Hindrance(diagnosis) is { } hindrance)
             return new Decision.Halt(hindrance.Reason, hindrance.Message);
         if (diagnosis.View.Membership!.Members.FirstOrDefault(other => other.Learner || !other.Started) is { } pending)
-            return new Decision.Halt("ChangePending", $"member {pending.Id:x} of the list has yet to become a voter");
+            return new Decision.Halt(
+                Reason.ChangePending,
+                $"member {pending.Id:x} of the list has yet to become a voter"
+            );
         return new Decision.Act(
             new Step.AddLearner(member, member.PeerUrl(diagnosis.View.Namespace, diagnosis.View.PeerScheme))
         );
@@ -180,7 +185,7 @@ static class MembershipRules
         var listed = diagnosis.View.Membership!.Members;
         if (listed.FirstOrDefault(member => member.Name is null) is { } stranger)
             return new Decision.Halt(
-                "ForeignMember",
+                Reason.ForeignMember,
                 $"member {stranger.Id:x} ({string.Join(',', stranger.PeerUrls)}) was not made by this"
                     + " operator; remove it with etcdctl member remove"
             );
@@ -197,7 +202,7 @@ static class MembershipRules
             return closed;
         if (missing == -1 && Successor(diagnosis) is { } successor)
             return new Decision.Decline(
-                "VoterNotReady",
+                Reason.MemberNotReady,
                 $"the member with a volume of the former StorageClass stays until {successor.Name} serves:"
                     + $" {successor.Health.Message}"
             );
@@ -211,30 +216,30 @@ static class MembershipRules
     /// <summary>Why nobody can join; null when somebody can. The store itself admits nobody while a voter is silent.
     /// One that an update has stopped at stays so until somebody changes the spec, and a lost member's successor waits
     /// for that.</summary>
-    static (string Reason, string Message)? Hindrance(Diagnosis diagnosis)
+    static (Reason Reason, string Message)? Hindrance(Diagnosis diagnosis)
     {
         if (diagnosis.Voters.FirstOrDefault(voter => !voter.Ready) is not { } sick)
             return null;
         var message = $"no member is added while a voter does not serve: {sick.Health.Message}";
         return RestartRules.Overdue(diagnosis, sick) && Rollback.Former(diagnosis.View, sick.Wanted) is not null
             ? (
-                "UpdateFailed",
+                Reason.UpdateFailed,
                 $"{message}. The last change of the spec is what holds it up: correct it, or set"
                     + " spec.update.onFailure: Rollback to have back what served"
             )
-            : ("VoterNotReady", message);
+            : (Reason.MemberNotReady, message);
     }
 
     static Step.StartRemoval Remove(Diagnosis diagnosis, MemberHealth victim) =>
         VolumeRules.OfFormerClass(diagnosis).Any(member => member.Name == victim.Name)
             ? new Step.StartRemoval(
                 victim.Name,
-                "StorageClassChanged",
+                Reason.StorageClassChanged,
                 $"its volume was not of StorageClass {diagnosis.View.Spec.Storage.StorageClassName}"
             )
             : new Step.StartRemoval(
                 victim.Name,
-                ScaledDown,
+                Reason.ScaledDown,
                 $"spec.replicas was {diagnosis.View.Spec.Replicas}, and there was one member more"
             );
 

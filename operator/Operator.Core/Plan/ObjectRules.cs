@@ -167,7 +167,7 @@ static class ObjectRules
             if (held > size)
             {
                 return new Decision.Decline(
-                    "StorageUnchangeable",
+                    Reason.StorageUnchangeable,
                     $"spec.storage.size cannot shrink; {member.Name} keeps the volume that it was made with"
                 );
             }
@@ -207,7 +207,7 @@ static class ObjectRules
             mark with
             {
                 Removed =
-                    removed.Reason == DataMark.Repaired
+                    removed.Reason == Reason.Repaired
                         ? DataMark.Repaired
                         : diagnosis.View.Spec.Storage.RetentionPolicy.WhenScaled,
             }

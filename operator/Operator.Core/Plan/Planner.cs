@@ -8,50 +8,50 @@ public static class Planner
 {
     public static readonly IReadOnlyList<Rule> Rules =
     [
-        new("Release", VolumeRules.Release),
-        new("Delete", SafetyRules.Deleting),
-        new("Pause", SafetyRules.Paused, Need.Always),
-        new("Validate", SafetyRules.InvalidSpec, Need.Always),
-        new("Ownership", SafetyRules.ForeignObjects),
-        new("Identity", SafetyRules.ClusterIdConflict),
-        new("Token", FormationRules.MintToken),
-        new("Adopt", SafetyRules.OrphanedMembers, Need.Always),
-        new("AdoptOthers", SafetyRules.Orphans),
-        new("Restore", RestorationRules.Begin),
-        new("Repair", RepairRules.Begin),
-        new("Force", RepairRules.Go, Need.Always),
-        new("Retire", RestorationRules.Retire, Need.Always),
-        new("Services", ObjectRules.Services, Need.ToForm),
-        new("MemberServices", MemberService.Keep, Need.ToForm),
-        new("Network", ObjectRules.Network, Need.ToForm),
-        new("Secrets", SafetyRules.Secrets),
-        new("Certificates", CertificateRules.Keep, Need.ToForm),
-        new("Labels", ObjectRules.Relabel),
-        new("ClaimOwners", ObjectRules.ClaimOwners),
-        new("Suspend", SuspendRules.Keep, Need.ToSuspend),
-        new("InheritedMetadata", InheritedMetadata.Keep),
-        new("Monitoring", MemberMonitor.Keep),
-        new("UnboundClaims", VolumeRules.Unbound),
-        new("Form", FormationRules.Form, Need.Always),
-        new("Templates", ObjectRules.StatefulSets),
-        new("Budget", ObjectRules.Budget),
-        new("Claims", ObjectRules.Claims),
-        new("RetiredVolumes", RestorationRules.Volumes),
-        new("Rollback", Rollback.Start),
-        new("Unwedge", RestartRules.Unwedge),
-        new("Authentication", AuthRules.Keep),
-        new("Grow", VolumeRules.Grow),
-        new("Quorum", SafetyRules.Quorum),
-        new("Leave", VolumeRules.GrowMeanwhile(Agreement.Needed(MembershipRules.Leave))),
-        new("RemovedElsewhere", Agreement.Needed(MembershipRules.RemovedElsewhere)),
-        new("Heal", Agreement.Needed(HealingRules.Replace)),
-        new("Join", VolumeRules.GrowMeanwhile(Agreement.Needed(MembershipRules.Join))),
-        new("GrowFirst", VolumeRules.GrowFirst),
-        new("Roll", RestartRules.Roll),
-        new("Scale", Agreement.Needed(MembershipRules.Scale)),
-        new("Leftover", Agreement.Needed(VolumeRules.Leftover)),
-        new("Expand", VolumeRules.Expand),
-        new("LeftoverCertificates", CertificateRules.Leftovers),
+        new(RuleId.Release, VolumeRules.Release),
+        new(RuleId.Delete, SafetyRules.Deleting),
+        new(RuleId.Pause, SafetyRules.Paused, Need.Always),
+        new(RuleId.Validate, SafetyRules.InvalidSpec, Need.Always),
+        new(RuleId.Ownership, SafetyRules.ForeignObjects),
+        new(RuleId.Identity, SafetyRules.ClusterIdConflict),
+        new(RuleId.Token, FormationRules.MintToken),
+        new(RuleId.Adopt, SafetyRules.OrphanedMembers, Need.Always),
+        new(RuleId.AdoptOthers, SafetyRules.Orphans),
+        new(RuleId.Restore, RestorationRules.Begin),
+        new(RuleId.Repair, RepairRules.Begin),
+        new(RuleId.Force, RepairRules.Go, Need.Always),
+        new(RuleId.Retire, RestorationRules.Retire, Need.Always),
+        new(RuleId.Services, ObjectRules.Services, Need.ToForm),
+        new(RuleId.MemberServices, MemberService.Keep, Need.ToForm),
+        new(RuleId.Network, ObjectRules.Network, Need.ToForm),
+        new(RuleId.Secrets, SafetyRules.Secrets),
+        new(RuleId.Certificates, CertificateRules.Keep, Need.ToForm),
+        new(RuleId.Labels, ObjectRules.Relabel),
+        new(RuleId.ClaimOwners, ObjectRules.ClaimOwners),
+        new(RuleId.Suspend, SuspendRules.Keep, Need.ToSuspend),
+        new(RuleId.InheritedMetadata, InheritedMetadata.Keep),
+        new(RuleId.Monitoring, MemberMonitor.Keep),
+        new(RuleId.UnboundClaims, VolumeRules.Unbound),
+        new(RuleId.Form, FormationRules.Form, Need.Always),
+        new(RuleId.Templates, ObjectRules.StatefulSets),
+        new(RuleId.Budget, ObjectRules.Budget),
+        new(RuleId.Claims, ObjectRules.Claims),
+        new(RuleId.RetiredVolumes, RestorationRules.Volumes),
+        new(RuleId.Rollback, Rollback.Start),
+        new(RuleId.Unwedge, RestartRules.Unwedge),
+        new(RuleId.Authentication, AuthRules.Keep),
+        new(RuleId.Grow, VolumeRules.Grow),
+        new(RuleId.Quorum, SafetyRules.Quorum),
+        new(RuleId.Leave, VolumeRules.GrowMeanwhile(Agreement.Needed(MembershipRules.Leave))),
+        new(RuleId.RemovedElsewhere, Agreement.Needed(MembershipRules.RemovedElsewhere)),
+        new(RuleId.Heal, Agreement.Needed(HealingRules.Replace)),
+        new(RuleId.Join, VolumeRules.GrowMeanwhile(Agreement.Needed(MembershipRules.Join))),
+        new(RuleId.GrowFirst, VolumeRules.GrowFirst),
+        new(RuleId.Roll, RestartRules.Roll),
+        new(RuleId.Scale, Agreement.Needed(MembershipRules.Scale)),
+        new(RuleId.Leftover, Agreement.Needed(VolumeRules.Leftover)),
+        new(RuleId.Expand, VolumeRules.Expand),
+        new(RuleId.LeftoverCertificates, CertificateRules.Leftovers),
     ];
 
     public static Plan Decide(Diagnosis diagnosis)
@@ -60,6 +60,15 @@ public static class Planner
         Step? again = null;
         foreach (var rule in Rules)
         {
+            void Block(Reason reason, string message) =>
+                blocked.Add(
+                    new BlockedStatus
+                    {
+                        Rule = rule.Id,
+                        Reason = reason,
+                        Message = message,
+                    }
+                );
             var decision = rule.Decide(diagnosis);
             if (decision is Decision.Act wanted && Refusal(diagnosis, rule, wanted.Step) is { } refusal)
             {
@@ -72,41 +81,20 @@ public static class Planner
             switch (decision)
             {
                 case Decision.Act act when DataRule.Objection(diagnosis, act.Step) is { } objection:
-                    blocked.Add(
-                        new BlockedStatus
-                        {
-                            Rule = rule.Name,
-                            Reason = "DataKept",
-                            Message = objection,
-                        }
-                    );
+                    Block(Reason.DataKept, objection);
                     break;
                 case Decision.Act act:
-                    return new Plan(act.Step, rule.Name, blocked);
+                    return new Plan(act.Step, rule.Id, blocked);
                 case Decision.Halt halt:
-                    blocked.Add(
-                        new BlockedStatus
-                        {
-                            Rule = rule.Name,
-                            Reason = halt.Reason,
-                            Message = halt.Message,
-                        }
-                    );
-                    return new Plan(null, rule.Name, blocked) { Again = again };
+                    Block(halt.Reason, halt.Message);
+                    return new Plan(null, rule.Id, blocked) { Again = again };
                 case Decision.Decline decline:
-                    blocked.Add(
-                        new BlockedStatus
-                        {
-                            Rule = rule.Name,
-                            Reason = decline.Reason,
-                            Message = decline.Message,
-                        }
-                    );
+                    Block(decline.Reason, decline.Message);
                     break;
             }
         }
 
-        return new Plan(null, Plan.Steady, blocked) { Again = again };
+        return new Plan(null, RuleId.Steady, blocked) { Again = again };
     }
 
     /// <summary>Why the rules below go on without this step; null when it is to be done.</summary>
@@ -123,5 +111,5 @@ public static class Planner
         };
 
     /// <summary>Whether the rules below this one wait until its step has worked.</summary>
-    public static bool IsNeeded(string rule, ClusterView view) => IsNeeded(Rules.First(row => row.Name == rule), view);
+    public static bool IsNeeded(RuleId rule, ClusterView view) => IsNeeded(Rules.First(row => row.Id == rule), view);
 }

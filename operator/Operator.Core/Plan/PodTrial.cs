@@ -12,8 +12,6 @@ namespace Operator.Core;
 /// <param name="Refusal">Null when it would make the pod.</param>
 public sealed record PodTrial(string Template, string? Refusal, DateTime At)
 {
-    public const string Reason = "PodRefused";
-
     /// <summary>What was missing may be there now, a ServiceAccount, say; or the other way round.</summary>
     static readonly TimeSpan AskAgain = TimeSpan.FromSeconds(30);
 
@@ -25,7 +23,7 @@ public sealed record PodTrial(string Template, string? Refusal, DateTime At)
             return new Decision.Act(new Step.TryPod(Pod(rendered), template));
         return trial.Refusal is { } refusal
             ? new Decision.Decline(
-                Reason,
+                Reason.PodRejected,
                 $"Kubernetes refuses pods of the new template, so nobody is restarted: {refusal}"
             )
             : null;

@@ -4,14 +4,8 @@ namespace Operator.Core;
 /// (<see cref="Need"/>).</summary>
 /// <param name="Since">When it was first refused, in the same words.</param>
 /// <param name="At">When it was last tried.</param>
-public sealed record RefusedStep(string Reason, string Why, DateTime Since, DateTime At)
+public sealed record RefusedStep(Reason Reason, string Why, DateTime Since, DateTime At)
 {
-    /// <summary>The API server, or a webhook that it asks, takes no such object.</summary>
-    public const string Refused = "ObjectRefused";
-
-    /// <summary>A webhook changes what the operator writes.</summary>
-    public const string Undone = "ChangeUndone";
-
     /// <summary>An error that passes by itself is not to end anybody's waiting for the cluster.</summary>
     static readonly TimeSpan Lasting = TimeSpan.FromSeconds(10);
 
@@ -26,7 +20,7 @@ public sealed record RefusedStep(string Reason, string Why, DateTime Since, Date
     internal static string? Stalling(ClusterView view, Plan plan) =>
         view
             .RefusedSteps.Values.Where(refused =>
-                refused.Reason == Refused && view.ObservedAt - refused.Since >= Lasting
+                refused.Reason == Reason.ObjectRejected && view.ObservedAt - refused.Since >= Lasting
             )
             .Select(refused => refused.Why)
             .FirstOrDefault(why => plan.Blocked.Any(blocked => blocked.Message == why));

@@ -36,12 +36,12 @@ static class RepairRules
         )
             return Decision.NothingToDo;
         if (Endangered(diagnosis, chosen) is { } endangered)
-            return new Decision.Decline(VolumeRules.Deleting, endangered);
+            return new Decision.Decline(Reason.VolumeDeleting, endangered);
         // Who was asked for answered when that was confirmed. By now its volume may be a new one, and empty. Those that
         // an earlier repair has stopped have no StatefulSet that would make one.
         if (chosen is { Report: null, Set.Metadata.DeletionTimestamp: null })
             return new Decision.Decline(
-                "MemberNotReady",
+                Reason.MemberNotReady,
                 $"{chosen.Health.Message}. {name} has to answer first. If it does not come back, delete the"
                     + " StoreRestore, and make another with another member"
             );
@@ -106,13 +106,13 @@ static class RepairRules
     }
 
     static Decision.Halt Wait(MemberHealth member) =>
-        member.Health.Reason == PodHealth.DiskLost
+        member.Health.Reason == Reason.DiskLost
             ? new Decision.Halt(
-                PodHealth.DiskLost,
+                Reason.DiskLost,
                 $"{member.Health.Message}. The others' volumes are kept: delete the StoreRestore, and make another with"
                     + " another member"
             )
-            : new Decision.Halt("Repairing", $"waiting for {member.Name} to serve alone");
+            : new Decision.Halt(Reason.Repairing, $"waiting for {member.Name} to serve alone");
 
     /// <summary>Takes the flag away before anybody joins: a container that is started again with it would remove
     /// them.</summary>
@@ -124,7 +124,7 @@ static class RepairRules
             ?? (
                 pod.Metadata.DeletionTimestamp is null
                     ? Restart(member, pod, "it serves alone, and others may join")
-                    : new Decision.Halt("PodStopping", $"waiting for pod {pod.Metadata.Name} to end")
+                    : new Decision.Halt(Reason.PodTerminating, $"waiting for pod {pod.Metadata.Name} to end")
             );
     }
 
@@ -138,7 +138,7 @@ static class RepairRules
     /// <summary>It is the last that has the data.</summary>
     static Decision Restart(MemberHealth member, V1Pod pod, string why) =>
         VolumeRules.LostWithPod(member) is { } lost
-            ? new Decision.Halt(VolumeRules.Deleting, $"{lost}, so it is not restarted. To go on, {MakeAnew}")
+            ? new Decision.Halt(Reason.VolumeDeleting, $"{lost}, so it is not restarted. To go on, {MakeAnew}")
             : new Decision.Act(new Step.DeletePod(pod.Metadata.Name, pod.Metadata.Uid, why));
 
     /// <summary>Null when nothing of the lost members runs.</summary>
@@ -152,7 +152,7 @@ static class RepairRules
         {
             // A silent node hears of no deletion, however long one waits.
             var isUnheard =
-                running.Loss?.Reason == Loss.NodeLost
+                running.Loss?.Reason == Reason.NodeLost
                 || (pod.Metadata.DeletionTimestamp is { } due && diagnosis.View.ObservedAt - due >= EndMargin);
             return isUnheard
                 ? new Decision.Act(
@@ -161,7 +161,7 @@ static class RepairRules
                         Force = true,
                     }
                 )
-                : new Decision.Halt("PodStopping", $"waiting for pod {pod.Metadata.Name} to end");
+                : new Decision.Halt(Reason.PodTerminating, $"waiting for pod {pod.Metadata.Name} to end");
         }
 
         return null;
@@ -187,7 +187,7 @@ static class RepairRules
     static bool HasRunForced(MemberHealth member, RepairStatus repair) =>
         member.Pod is { } pod
         && IsForced(pod)
-        && member.Health.Reason != PodHealth.DiskLost
+        && member.Health.Reason != Reason.DiskLost
         && !(member.Claim?.Metadata.CreationTimestamp > repair.StartedAt)
         && pod.Status?.ContainerStatuses?.Any(status =>
             status.Name == "store"

@@ -15,7 +15,7 @@ static class RestartRules
             member is { Outdated: true, Pod.Metadata.DeletionTimestamp: null }
             && member.Health.State != MemberState.Leaving
             // No template helps an empty disk, and one that does not start would hide it from who replaces the member.
-            && member.Loss?.Reason != PodHealth.DiskLost
+            && member.Loss?.Reason != Reason.DiskLost
             && PodHealth.IsStuck(member.Pod, member.Name, diagnosis.View.ObservedAt)
             && CanBeSpared(diagnosis, member)
             && TemplateTurn.MayHelp(diagnosis, member)
@@ -49,7 +49,10 @@ static class RestartRules
         if (outdated.Count == 0 && (rollout is null || !isWell))
             return RolledBack(diagnosis);
         if (diagnosis.Operation is { } operation)
-            return new Decision.Decline("OperationInProgress", $"{operation.Kind} of {operation.Member} comes first");
+            return new Decision.Decline(
+                Reason.OperationInProgress,
+                $"{operation.Kind} of {operation.Member} comes first"
+            );
         if (diagnosis.Members.FirstOrDefault(member => !member.Ready) is { } waiting)
             return Wait(diagnosis, waiting);
         if (UpdateWindows.Closed(diagnosis.View) is { } closed)
@@ -65,7 +68,7 @@ static class RestartRules
             return new Decision.Decline(flaw.Reason, flaw.Message);
         if (diagnosis.Voters.Count() > 1 && !CanBeSpared(diagnosis, next))
             return new Decision.Decline(
-                "QuorumAtRisk",
+                Reason.QuorumAtRisk,
                 $"without {next.Name} the other voters are no quorum, so it is not restarted"
             );
         if (
@@ -98,7 +101,7 @@ static class RestartRules
     {
         var update = diagnosis.View.Spec.Update;
         if (!Overdue(diagnosis, waiting))
-            return new Decision.Decline("MemberNotReady", waiting.Health.Message);
+            return new Decision.Decline(Reason.MemberNotReady, waiting.Health.Message);
         if (
             update.OnFailure == UpdateSpec.Retry
             && CanBeSpared(diagnosis, waiting)
@@ -112,7 +115,7 @@ static class RestartRules
                 )
             );
         return new Decision.Decline(
-            "UpdateFailed",
+            Reason.UpdateFailed,
             $"{waiting.Name} does not serve {update.MemberTimeoutSeconds} s after its restart, so nobody else"
                 + $" is restarted until the spec changes: {waiting.Health.Message}"
         );
@@ -128,7 +131,7 @@ static class RestartRules
     static Decision RolledBack(Diagnosis diagnosis) =>
         Rollback.IsInForce(diagnosis.View)
             ? new Decision.Decline(
-                "RolledBack",
+                Reason.RolledBack,
                 $"{diagnosis.View.Status.Update!.Message}; the former template is back until the spec changes"
             )
             : Decision.NothingToDo;
@@ -144,7 +147,7 @@ static class RestartRules
         return fresh is null
             ? null
             : new Decision.Decline(
-                "Soaking",
+                Reason.WaitingMinReady,
                 $"{fresh.Name} has just begun to serve; the next member follows {soak.TotalSeconds:0} s after it"
             );
     }

@@ -41,7 +41,7 @@ static class RestorationRules
                 && diagnosis.Members.Select(VolumeRules.LostWithPod).OfType<string>().FirstOrDefault() is { } lost
             )
                 return new Decision.Decline(
-                    VolumeRules.Deleting,
+                    Reason.VolumeDeleting,
                     $"{lost}, and a restore may fail after that. StorageHealthy says how to keep the data; if nobody"
                         + " needs it, delete that pod"
                 );
@@ -53,7 +53,7 @@ static class RestorationRules
                     .FirstOrDefault(lost => lost is not null)
                     is { } forgotten
             )
-                return new Decision.Decline(VolumeRules.Deleting, forgotten);
+                return new Decision.Decline(Reason.VolumeDeleting, forgotten);
             return view.ObservedAt - view.VolumeAcceptedAt < AskAgain
                 ? new Decision.Act(new Step.BeginRestoration(source, Begun(view, restore, approved)))
                 : new Decision.Act(new Step.TryVolume(NextVolume(view)));
@@ -103,7 +103,10 @@ static class RestorationRules
                     Force = true,
                 }
             )
-            : new Decision.Halt("PodStopping", $"waiting for pod {left.Metadata.Name} of the former epoch to end");
+            : new Decision.Halt(
+                Reason.PodTerminating,
+                $"waiting for pod {left.Metadata.Name} of the former epoch to end"
+            );
     }
 
     /// <summary>Whether status has yet to say that the old epoch's volumes stay for good. Who asks for deletion later

@@ -13,8 +13,6 @@ namespace Operator.Core;
 /// </remarks>
 public static class Rollout
 {
-    public const string Reason = "OtherClustersFirst";
-
     /// <summary>Null when the members may be restarted, or need not be.</summary>
     internal static Decision? Decide(Diagnosis diagnosis)
     {
@@ -28,7 +26,7 @@ public static class Rollout
             return null;
         return outdated || hasNewImage
             ? new Decision.Decline(
-                Reason,
+                Reason.RolloutThrottled,
                 "the operator brings a new default image or new pods; a few StoreClusters are updated at a"
                     + " time, and this one follows by itself"
             )

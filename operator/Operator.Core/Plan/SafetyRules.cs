@@ -10,7 +10,7 @@ static class SafetyRules
     public static Decision Deleting(Diagnosis diagnosis) =>
         diagnosis.View.Cluster.Metadata.DeletionTimestamp is null
             ? Decision.NothingToDo
-            : new Decision.Halt("Deleting", "the StoreCluster is being deleted; Kubernetes removes what it owns");
+            : new Decision.Halt(Reason.Deleting, "the StoreCluster is being deleted; Kubernetes removes what it owns");
 
     /// <summary>Rules that guard data and change nothing that runs: what they do cannot wait. Certificates
     /// expire.</summary>
@@ -59,9 +59,9 @@ static class SafetyRules
         };
         var next = ProgressingCondition.Judge(resumed, Planner.Decide(resumed));
         return new Decision.Halt(
-            "Paused",
+            Reason.Paused,
             "spec.paused is set: nothing is changed until it is taken away"
-                + (next.Reason == Plan.Steady ? "" : $". What comes then: {next.Message}")
+                + (next.Reason == Reason.Steady ? "" : $". What comes then: {next.Message}")
         );
     }
 
@@ -71,10 +71,10 @@ static class SafetyRules
         {
             { InvalidSpec: null } => Decision.NothingToDo,
             { View.Mistake: { } mistake } => new Decision.Decline(
-                "InvalidSpec",
+                Reason.InvalidSpec,
                 $"{mistake}. Until that is put right, the last valid spec is in force"
             ),
-            _ => new Decision.Halt("InvalidSpec", diagnosis.InvalidSpec),
+            _ => new Decision.Halt(Reason.InvalidSpec, diagnosis.InvalidSpec),
         };
 
     /// <summary>Nothing waits for them: members serve without backups, and an image may be public or there.</summary>
@@ -93,7 +93,10 @@ static class SafetyRules
         var view = diagnosis.View;
         // Taken for missing, a volume would count as lost.
         if (view.Unreadable is [var unreadable, ..])
-            return new Decision.Halt("ObjectUnreadable", $"{unreadable}; nothing is changed until that is put right");
+            return new Decision.Halt(
+                Reason.ObjectUnreadable,
+                $"{unreadable}; nothing is changed until that is put right"
+            );
         foreach (var child in Children(view))
         {
             // A label alone makes nothing ours: anybody can write it onto anything.
@@ -102,7 +105,7 @@ static class SafetyRules
                 && !FormerData.IsOrphan(view, child)
                 && OwnNames.Contains(view.Name, child.Metadata.Name)
             )
-                return new Decision.Halt("NameTaken", Taken(view, child));
+                return new Decision.Halt(Reason.ResourceConflict, Taken(view, child));
         }
 
         return Decision.NothingToDo;
@@ -145,7 +148,7 @@ static class SafetyRules
         {
             if (report.ClusterId != latched)
                 return new Decision.Halt(
-                    "ClusterIdConflict",
+                    Reason.ClusterIdConflict,
                     $"member {name} says it belongs to cluster {report.ClusterId}, but this is {latched};"
                         + $" nothing is changed until somebody has looked. {Keep(diagnosis, name, report.ClusterId)}"
                 );
@@ -183,7 +186,7 @@ static class SafetyRules
             .Select(member => member.Health.Message)
             .FirstOrDefault();
         return new Decision.Halt(
-            "NoQuorum",
+            Reason.NoQuorum,
             "the store's member list cannot be read" + (worst is null ? "" : $"; {worst}")
         );
     }

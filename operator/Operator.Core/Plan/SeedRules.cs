@@ -11,8 +11,6 @@ namespace Operator.Core;
 /// </remarks>
 static class SeedRules
 {
-    public const string Lost = "SeedLost";
-
     /// <summary>How long after the end of its grace period the pod is waited for.</summary>
     static readonly TimeSpan EndMargin = TimeSpan.FromSeconds(10);
 
@@ -33,7 +31,7 @@ static class SeedRules
             return null;
         if (!HasNeverServed(pod, volume))
             return new Decision.Halt(
-                Lost,
+                Reason.SeedLost,
                 $"{loss.Message}. {seed.Name} may have served before, so nothing begins beside its volume."
                     + $" Bring the node back; or, if nobody needs what was written, delete StoreCluster {view.Name}"
                     + $" and volume claim {volume.Metadata.Name}, and apply the StoreCluster again"
@@ -67,6 +65,6 @@ static class SeedRules
                     Force = true,
                 }
             )
-            : new Decision.Halt("PodStopping", $"waiting for pod {pod.Metadata.Name} to end");
+            : new Decision.Halt(Reason.PodTerminating, $"waiting for pod {pod.Metadata.Name} to end");
     }
 }

@@ -116,7 +116,7 @@ public abstract partial record Step
                 RemovedMembers = RemovedMemberStatus.Add(
                     status.RemovedMembers,
                     status.Members?.Select(member => member.Name) ?? [],
-                    "Restored",
+                    Reason.Restored,
                     $"StoreRestore {Restoration.Name} took the cluster back to a backup",
                     now
                 ),
@@ -171,7 +171,7 @@ public abstract partial record Step
                 RemovedMembers = RemovedMemberStatus.Add(
                     status.RemovedMembers,
                     repair.Lost ?? [],
-                    DataMark.Repaired,
+                    Reason.Repaired,
                     $"StoreRestore {repair.Name} formed the cluster anew from {repair.Member}",
                     now
                 ),
@@ -194,7 +194,7 @@ public abstract partial record Step
 
     /// <summary>Gives up a member. Why it goes is kept for people who ask later.</summary>
     /// <param name="Reason">One word.</param>
-    public sealed record StartRemoval(MemberName Member, string Reason, string Message) : Journal
+    public sealed record StartRemoval(MemberName Member, Reason Reason, string Message) : Journal
     {
         public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
             status with

@@ -12,7 +12,7 @@ static class SuspendRules
         var (view, leader) = (diagnosis.View, diagnosis.Leader?.Name);
         var wanted = view.Spec.Suspend ? 0 : 1;
         if (view.Spec.Suspend && Kept(diagnosis) is { } lost)
-            return new Decision.Decline(VolumeRules.Deleting, $"{lost}, so no member is stopped");
+            return new Decision.Decline(Reason.VolumeDeleting, $"{lost}, so no member is stopped");
         var others = diagnosis
             .Members.Where(member =>
                 member.Set is { Metadata.DeletionTimestamp: null } set && (set.Spec.Replicas ?? 1) != wanted
@@ -21,10 +21,8 @@ static class SuspendRules
             .Select(member => new Step.ScaleStatefulSet(member.Name, member.Set!.Metadata.Uid, wanted));
         if (view.First(others) is { } scale)
             return scale;
-        return view.Spec.Suspend ? new Decision.Halt(Reason, Words(diagnosis)) : Decision.NothingToDo;
+        return view.Spec.Suspend ? new Decision.Halt(Reason.Suspended, Words(diagnosis)) : Decision.NothingToDo;
     }
-
-    public const string Reason = "Suspended";
 
     /// <summary>Why nobody is stopped.</summary>
     static string? Kept(Diagnosis diagnosis) =>

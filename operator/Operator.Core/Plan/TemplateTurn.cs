@@ -20,7 +20,7 @@ static class TemplateTurn
     public static Decision Restart(Diagnosis diagnosis, MemberHealth member, string why)
     {
         if (VolumeRules.LostWithPod(member) is { } lost)
-            return new Decision.Decline(VolumeRules.Deleting, $"{lost}, so it is not restarted");
+            return new Decision.Decline(Reason.VolumeDeleting, $"{lost}, so it is not restarted");
         if (CertificateRules.Unmountable(diagnosis, member) is { } flaw)
             return new Decision.Decline(flaw.Reason, flaw.Message);
         if (member.HasWantedTemplate)

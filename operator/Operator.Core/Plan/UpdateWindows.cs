@@ -3,8 +3,6 @@ namespace Operator.Core;
 /// <summary>spec.update.windows: when members that serve may be taken away for a change.</summary>
 static class UpdateWindows
 {
-    public const string Reason = "OutsideWindow";
-
     /// <summary>Null while one is open, or none is given.</summary>
     public static Decision.Decline? Closed(ClusterView view)
     {
@@ -23,7 +21,7 @@ static class UpdateWindows
             return null;
         var next = times.Min(window => window.Times!.After(now));
         return new Decision.Decline(
-            Reason,
+            Reason.OutsideUpdateWindow,
             next is null
                 ? "an update waits, and spec.update.windows names no time in the future"
                 : $"an update waits for the window of {next:u}"

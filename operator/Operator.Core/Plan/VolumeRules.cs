@@ -32,8 +32,6 @@ static class VolumeRules
                 Spec: { VolumeName: null or "", DataSource: null, DataSourceRef: null, Selector: null }
             };
 
-    public const string Deleting = "VolumeDeleting";
-
     /// <summary>Why a member's pod is not stopped: somebody has deleted its volume claim, and Kubernetes waits with
     /// that for as long as the pod uses it. Null when it may be stopped.</summary>
     public static string? LostWithPod(MemberHealth member) =>
@@ -145,9 +143,9 @@ static class VolumeRules
 
     static bool IsRefused(MemberHealth joining) =>
         joining.Claim is null
-        || joining.Health is { State: MemberState.Failed, Reason: PodHealth.VolumePending }
+        || joining.Health is { Reason: Reason.ProvisioningFailed }
         || (
-            joining.Health.Reason is PodHealth.Unschedulable or PodHealth.VolumePending
+            joining.Health.Reason is Reason.Unschedulable or Reason.VolumePending
             && NoDisk.Any(words => joining.Health.Message.Contains(words, StringComparison.Ordinal))
         );
 
@@ -224,7 +222,7 @@ static class VolumeRules
             && diagnosis.Members.FirstOrDefault(member => member.Claim is { } claim && Held(claim) < Requested(claim))
                 is { } growing
             ? new Decision.Decline(
-                "VolumeResizing",
+                Reason.VolumeResizing,
                 $"the quota follows the volumes, and {growing.Name.Claim} is still growing; members restart"
                     + " once, after it"
             )
@@ -259,7 +257,7 @@ static class VolumeRules
             return resize;
         return claims.FirstOrDefault(claim => Capacity(claim) < wanted) is { } growing
             ? new Decision.Decline(
-                "VolumeResizing",
+                Reason.VolumeResizing,
                 $"volume claim {growing.Metadata.Name} has {growing.Status.Capacity["storage"]} of"
                     + $" {growing.Spec.Resources.Requests["storage"]} so far"
             )

@@ -8,36 +8,36 @@ static class AuthReadyCondition
     {
         var view = diagnosis.View;
         if (view.Auth is not { } auth)
-            return new ConditionValue("True", "NotWanted", "there is no spec.auth");
+            return new ConditionValue("True", Reason.AuthDisabled, "there is no spec.auth");
         if (diagnosis.InvalidSpec is { } invalid)
-            return new ConditionValue("Unknown", "InvalidSpec", invalid);
-        if (AuthRules.Keep(diagnosis) is Decision.Halt { Reason: AuthRules.LockedOut } locked)
+            return new ConditionValue("Unknown", Reason.InvalidSpec, invalid);
+        if (AuthRules.Keep(diagnosis) is Decision.Halt { Reason: Reason.LockedOut } locked)
             return new ConditionValue("False", locked.Reason, locked.Message);
         if (AuthRules.Unusable(view, auth) is { } unusable)
             return new ConditionValue("False", unusable.Reason, unusable.Message);
         if (view.Formed && Disagreement(auth) is { } disagreement)
-            return new ConditionValue("False", "MembersDisagree", disagreement);
+            return new ConditionValue("False", Reason.MembersDisagree, disagreement);
         if (auth.Enabled is not { } enabled || auth is { Enabled: true, LoggedInAs: LoginUser.None })
             return new ConditionValue(
                 "Unknown",
-                "NotAsked",
+                Reason.NotObserved,
                 view.Formed ? "no quorum could be asked" : "the cluster has not formed yet"
             );
         if (!view.Spec.WantsAuth)
-            return new ConditionValue("False", "Disabling", "authentication is being turned off");
+            return new ConditionValue("False", Reason.DisablingAuth, "authentication is being turned off");
         if (!enabled)
-            return new ConditionValue("False", "Enabling", "authentication is being turned on");
+            return new ConditionValue("False", Reason.EnablingAuth, "authentication is being turned on");
         if (AuthRules.RoleUnknown(auth.Agents) is { } unknown)
             return new ConditionValue("False", unknown.Reason, unknown.Message);
         return view.Status.Auth?.RootSecretVersion == auth.Root!.Version && auth.LoggedInAs == LoginUser.Operator
             ? new ConditionValue(
                 "True",
-                "Enabled",
+                Reason.AuthEnabled,
                 $"root was given the password in Secret {view.Spec.Auth!.RootSecret!.Name}"
             )
             : new ConditionValue(
                 "False",
-                "PasswordChanging",
+                Reason.PasswordChanging,
                 $"root has yet to get the password in Secret {view.Spec.Auth!.RootSecret!.Name}"
             );
     }

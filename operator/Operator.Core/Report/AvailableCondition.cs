@@ -8,26 +8,26 @@ static class AvailableCondition
         if (diagnosis.View.Membership is not null)
             return new ConditionValue(
                 "True",
-                "QuorumAnswers",
-                StorageCondition.Judge(diagnosis).Reason == StorageCondition.NoSpace
+                Reason.QuorumAvailable,
+                StorageCondition.Judge(diagnosis).Reason == Reason.NoSpace
                     ? "reads are answered; writes are refused, see StorageHealthy"
                     : "a linearizable read was answered"
             );
         if (!diagnosis.View.Formed)
-            return new ConditionValue("False", "NotFormed", "the cluster has not formed yet");
+            return new ConditionValue("False", Reason.Bootstrapping, "the cluster has not formed yet");
         // Pods that the kubelet calls ready but that do not answer us: the fault may as well be ours or the network's.
         if (diagnosis.View.Reports.Count > 0)
             return Lost(diagnosis);
         if (diagnosis.Members.FirstOrDefault(member => member.Refusal is not null) is { } refusing)
             return new ConditionValue(
                 "Unknown",
-                "Refused",
+                Reason.AccessDenied,
                 $"the members do not let the operator in, though they may serve clients: {refusing.Refusal}"
             );
-        return diagnosis.Members.Any(member => member.Health.Reason == "Unreachable")
+        return diagnosis.Members.Any(member => member.Health.Reason == Reason.Unreachable)
             ? new ConditionValue(
                 "Unknown",
-                "Unreachable",
+                Reason.Unreachable,
                 "no member answers the operator, though Kubernetes calls their pods ready, and clients may be served: "
                     + $"look for a NetworkPolicy that keeps it out{OrCertificates(diagnosis, TlsSide.Client)}"
             )
@@ -43,7 +43,7 @@ static class AvailableCondition
         var (answer, members) = (diagnosis.View.Reports.Count, diagnosis.Members.Count);
         return new(
             "False",
-            "NoQuorum",
+            Reason.NoQuorum,
             answer < Numbers.Quorum(members)
                 ? $"{answer} of {members} members answer, which is no quorum"
                 : $"{answer} of {members} members answer, but no leader has answered a read in time: they elect"

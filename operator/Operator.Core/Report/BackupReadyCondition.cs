@@ -10,9 +10,9 @@ static class BackupReadyCondition
         if (view.Spec.Backup is not { } backup)
             return null;
         if (diagnosis.InvalidSpec is { } invalid)
-            return new ConditionValue("Unknown", "InvalidSpec", invalid);
+            return new ConditionValue("Unknown", Reason.InvalidSpec, invalid);
         if (view.Spec.Suspend)
-            return new ConditionValue("Unknown", SuspendRules.Reason, "nothing is written, and no backup is taken");
+            return new ConditionValue("Unknown", Reason.Suspended, "nothing is written, and no backup is taken");
         if (!view.Formed)
             return view.BackupSecrets is [var first, ..] flaws
                 ? new ConditionValue(
@@ -20,7 +20,7 @@ static class BackupReadyCondition
                     first.Reason,
                     SpecValidation.Together(flaws.Select(flaw => flaw.Message))!
                 )
-                : new ConditionValue("Unknown", "Forming", "the cluster has not formed yet");
+                : new ConditionValue("Unknown", Reason.Bootstrapping, "the cluster has not formed yet");
         var (rpo, heard) = (TimeSpan.FromSeconds(backup.RecoveryPointSeconds), view.Agents.Count > 0);
         // What was backed up stays so when nobody answers; only that it goes on is not known.
         var until = heard ? view.Agents.Authority()!.RecoverableTo?.UtcDateTime : view.Status.Backup?.RecoverableUntil;
@@ -29,16 +29,18 @@ static class BackupReadyCondition
         if (Unfit(view, until) is { } unfit)
             return new ConditionValue(
                 "False",
-                unfit.Failure,
+                unfit.Reason,
                 $"nothing is backed up any more: {AgentContainer.Words(backup, unfit)}"
             );
         if (until is null)
-            return heard ? Nothing(view) : new ConditionValue("Unknown", "NoAgentAnswers", "no backup agent answers");
+            return heard
+                ? Nothing(view)
+                : new ConditionValue("Unknown", Reason.BackupAgentUnreachable, "no backup agent answers");
         // Nobody can say how long ago that was.
         if (view.IsAhead(until))
             return new ConditionValue(
                 "False",
-                "ClockAhead",
+                Reason.ClockAhead,
                 $"the backups are said to reach until {until:u}, which is still to come: set the clocks of the"
                     + " members' nodes right, or of the operator's"
             );
@@ -47,16 +49,16 @@ static class BackupReadyCondition
         if (FailedDrill(view) is { } drill)
             return new ConditionValue(
                 "False",
-                "DrillFailed",
+                Reason.VerificationFailed,
                 $"the newest backup was restored for practice at {drill.Time:u} and failed: {drill.Message}"
             );
         return heard
             ? new ConditionValue(
                 "True",
-                "Recoverable",
+                Reason.Recoverable,
                 $"what was acknowledged more than {Lifetime.Words(backup.RecoveryPointSeconds)} ago can be restored"
             )
-            : new ConditionValue("Unknown", "NoAgentAnswers", "no backup agent answers");
+            : new ConditionValue("Unknown", Reason.BackupAgentUnreachable, "no backup agent answers");
     }
 
     /// <summary>Agents go on with the key that they have read, and do not miss its Secret until they restart.</summary>
@@ -64,7 +66,7 @@ static class BackupReadyCondition
         view.IsBackupKeyGone && backup.EncryptionKeySecret is { } key
             ? new ConditionValue(
                 "False",
-                NamedSecrets.Missing,
+                Reason.SecretMissing,
                 $"Secret {key.Name} is gone; put the same key back under {key.Key}: "
                     + (
                         view.Status.Backup?.PublicKey is null
@@ -82,7 +84,7 @@ static class BackupReadyCondition
         until is not null
         && view.Agents.Count > 0
         && view.Agents.Values.All(agent =>
-            agent.LastFailure is { Failure: "Misconfigured" } failure && failure.At.UtcDateTime > until
+            agent.LastFailure is { Reason: Reason.BackupMisconfigured } failure && failure.At.UtcDateTime > until
         )
             ? view.Agents.LastFailure()
             : null;
@@ -91,10 +93,10 @@ static class BackupReadyCondition
         view.Agents.LastFailure() is { } failure
             ? new ConditionValue(
                 "False",
-                failure.Failure,
+                failure.Reason,
                 $"nothing is backed up: {AgentContainer.Words(view.Spec.Backup!, failure)}"
             )
-            : new ConditionValue("Unknown", "FirstBackup", "the first full backup is being taken");
+            : new ConditionValue("Unknown", Reason.FirstBackup, "the first full backup is being taken");
 
     static ConditionValue Behind(ClusterView view, BackupSpec backup, DateTime until, bool heard)
     {
@@ -102,10 +104,10 @@ static class BackupReadyCondition
             $"nothing later than {until:u} can be restored, which is more than recoveryPointSeconds"
             + $" ({backup.RecoveryPointSeconds}) ago";
         if (!heard)
-            return new ConditionValue("False", "NoAgentAnswers", $"{behind}, and no backup agent answers");
+            return new ConditionValue("False", Reason.BackupAgentUnreachable, $"{behind}, and no backup agent answers");
         return view.Agents.LastFailure() is { } failure && failure.At.UtcDateTime > until
-            ? new ConditionValue("False", failure.Failure, $"{behind}: {AgentContainer.Words(backup, failure)}")
-            : new ConditionValue("False", "Behind", behind);
+            ? new ConditionValue("False", failure.Reason, $"{behind}: {AgentContainer.Words(backup, failure)}")
+            : new ConditionValue("False", Reason.BackupBehind, behind);
     }
 
     /// <summary>A full backup that is newer than the drill is another one than that which failed. That another agent's

@@ -10,7 +10,7 @@ static class CertificatesReadyCondition
         if (!view.Spec.WithTls().Any())
             return null;
         if (view.SecretsRefused is { } refused)
-            return new ConditionValue("Unknown", "SecretsUnreadable", refused);
+            return new ConditionValue("Unknown", Reason.SecretsUnreadable, refused);
         foreach (var side in view.Spec.WithTls())
         {
             if (CertificateRules.Flaw(diagnosis, side) is { } wrong)
@@ -27,11 +27,15 @@ static class CertificatesReadyCondition
                 )
                 is not { } leaf
             )
-                return new ConditionValue("False", "Issuing", $"certificate {wanted.Secret} is being signed");
+                return new ConditionValue(
+                    "False",
+                    Reason.CertificatePending,
+                    $"certificate {wanted.Secret} is being signed"
+                );
             if (leaf.NotAfter <= view.ObservedAt)
                 return new ConditionValue(
                     "False",
-                    "Expired",
+                    Reason.CertificateExpired,
                     $"certificate {wanted.Secret} expired at {leaf.NotAfter:u}"
                 );
         }
@@ -41,7 +45,7 @@ static class CertificatesReadyCondition
             if (view.Status.Tls?.Of(side)?.Rotation is { } rotation)
                 return new ConditionValue(
                     "True",
-                    "Rotating",
+                    Reason.CARotating,
                     $"the {side.Word()} authority is being replaced ({rotation.Phase}): {rotation.Reason}"
                 );
             if (
@@ -52,17 +56,17 @@ static class CertificatesReadyCondition
             )
                 return new ConditionValue(
                     "True",
-                    "Loading",
+                    Reason.CertificateNotLoaded,
                     $"{loading.Name} has yet to show its {side.Word()} certificate"
                 );
         }
 
         var leftOut = diagnosis.Members.Select(member => CertificateNames.LeftOut(view, member.Name));
         if (leftOut.OfType<string>().FirstOrDefault() is { } name)
-            return new ConditionValue("True", "NameLeftOut", name);
+            return new ConditionValue("True", Reason.CertificateNameDenied, name);
         return new ConditionValue(
             "True",
-            "Issued",
+            Reason.CertificatesIssued,
             diagnosis.Members.Any(member => member.Ready)
                 ? "every certificate is there, and each member that serves shows its own"
                 : "every certificate is there; no member serves yet, so none was seen to show its own"

@@ -27,7 +27,7 @@ public static class ConditionTypes
 }
 
 /// <param name="Status">True, False or Unknown.</param>
-public readonly record struct ConditionValue(string Status, string Reason, string Message)
+public readonly record struct ConditionValue(string Status, Reason Reason, string Message)
 {
     public string Message { get; init; } = BoundedText.Of(Message);
 }
@@ -55,7 +55,7 @@ public static class Conditions
         {
             Type = type,
             Status = value.Status,
-            Reason = value.Reason,
+            Reason = value.Reason.ToString(),
             Message = value.Message,
             ObservedGeneration = generation,
             LastTransitionTime = old?.Status == value.Status ? old.LastTransitionTime : now,

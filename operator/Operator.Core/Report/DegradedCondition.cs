@@ -9,11 +9,11 @@ static class DegradedCondition
         if (diagnosis.Members.FirstOrDefault(member => member.Health.State == MemberState.Failed) is { } failed)
             return new ConditionValue("True", failed.Health.Reason, failed.Health.Message);
         if (!diagnosis.View.Formed)
-            return new ConditionValue("False", "NotFormed", "the cluster has not formed yet");
+            return new ConditionValue("False", Reason.Bootstrapping, "the cluster has not formed yet");
         if (diagnosis.View.Membership is null && AvailableCondition.Judge(diagnosis) is { Status: "Unknown" } unknown)
             return unknown with { Status = "True" };
         if (diagnosis.View.Membership is null)
-            return new ConditionValue("True", "NoQuorum", "no quorum of the members answers");
+            return new ConditionValue("True", Reason.NoQuorum, "no quorum of the members answers");
         return
             diagnosis.Voters.FirstOrDefault(voter => !voter.Ready && voter.Health.State != MemberState.Leaving)
                 is { } silent
@@ -22,7 +22,7 @@ static class DegradedCondition
                 silent.Health.Reason,
                 $"{diagnosis.HealthyVoters.Count()} of {diagnosis.Voters.Count()} voters serve; {silent.Health.Message}"
             )
-            : Unreplaced(diagnosis) ?? new ConditionValue("False", "AllVotersServe", "every voter serves");
+            : Unreplaced(diagnosis) ?? new ConditionValue("False", Reason.MembersReady, "every voter serves");
     }
 
     /// <summary>A lost member is off the list before its successor serves. Until then one more loss may stop all
@@ -38,11 +38,11 @@ static class DegradedCondition
         return
             serving < wanted
             && was?.Status == "True"
-            && status.RemovedMembers is [{ Reason: not (MembershipRules.ScaledDown) } removed, ..]
+            && status.RemovedMembers is [{ Reason: not Reason.ScaledDown } removed, ..]
             ? new ConditionValue(
                 "True",
                 removed.Reason,
-                $"{serving} of {wanted} members serve; {removed.Name} was removed: {removed.Message ?? removed.Reason}"
+                $"{serving} of {wanted} members serve; {removed.Name} was removed: {removed.Message}"
             )
             : null;
     }

@@ -17,38 +17,42 @@ static class EtcdCopiedCondition
         if (view.Formed)
             return new ConditionValue(
                 "True",
-                "SwitchedOver",
+                Reason.SwitchedOver,
                 "the cluster has taken etcd's place; give clients its endpoints, and take spec.bootstrap away"
                     + " when you like"
             );
         if (diagnosis.InvalidSpec is { } invalid)
-            return new ConditionValue("Unknown", "InvalidSpec", invalid);
+            return new ConditionValue("Unknown", Reason.InvalidSpec, invalid);
         return view.EtcdCopy switch
         {
             null => new ConditionValue(
                 "False",
-                "NotStarted",
+                Reason.Bootstrapping,
                 diagnosis.Members.Select(member => member.Health.Message).FirstOrDefault(text => text.Length > 0)
                     ?? "the first member is about to start"
             ),
-            { Reason: { } reason } copy => new ConditionValue("False", reason, $"{copy.Message}{Advice(reason, etcd)}"),
+            { Reason: { } reason } copy => Failure(reason, copy.Message, etcd),
             { Stage: EtcdCopy.SwitchingOver } => new ConditionValue(
                 "True",
-                EtcdCopy.SwitchingOver,
+                Reason.SwitchingOver,
                 "etcd takes no more writes, and the rest is copied"
             ),
             { Stage: EtcdCopy.Copying } copy => new ConditionValue(
                 "False",
-                EtcdCopy.Copying,
+                Reason.CopyingEtcd,
                 copy.Message is { Length: > 0 } why ? why : "etcd is being copied"
             ),
             { LagSeconds: <= LagSecondsMost } => new ConditionValue(
                 "True",
-                EtcdCopy.Following,
+                Reason.FollowingEtcd,
                 "the copy keeps up with etcd, and serves nobody; spec.bootstrap.etcd.switchOver: true has it"
                     + " take etcd's place"
             ),
-            _ => new ConditionValue("False", "Behind", $"the copy is more than {LagSecondsMost} seconds behind etcd"),
+            _ => new ConditionValue(
+                "False",
+                Reason.EtcdCopyBehind,
+                $"the copy is more than {LagSecondsMost} seconds behind etcd"
+            ),
         };
     }
 
@@ -75,19 +79,25 @@ static class EtcdCopiedCondition
         return isSame || isYoung ? before : now with { ObservedAt = view.ObservedAt };
     }
 
-    static string Advice(string reason, EtcdSourceSpec etcd)
+    static ConditionValue Failure(string kind, string? message, EtcdSourceSpec etcd)
     {
         var secret = etcd.CredentialsSecret is { Name: var name }
             ? $"Secret {name}"
             : "a Secret that spec.bootstrap.etcd.credentialsSecretRef names";
-        return reason switch
+        var (reason, advice) = kind switch
         {
-            "Unreachable" => ". It is asked again and again; are spec.bootstrap.etcd.endpoints right, and does a"
-                + " NetworkPolicy let this namespace in?",
-            "ConnectionClosed" or "CertificateRefused" => $". See ca.crt, tls.crt and tls.key in {secret}",
-            "LoginRefused" => $". It stands as etcd-root-password in {secret}",
-            "CredentialsInvalid" => $". See {secret}",
-            _ => "",
+            "Unreachable" => (
+                Reason.EtcdUnreachable,
+                ". Retrying; check spec.bootstrap.etcd.endpoints, and that a NetworkPolicy admits this namespace"
+            ),
+            "ConnectionClosed" or "CertificateRefused" => (
+                Reason.EtcdCredentialsRejected,
+                $". See ca.crt, tls.crt and tls.key in {secret}"
+            ),
+            "LoginRefused" => (Reason.EtcdCredentialsRejected, $". See etcd-root-password in {secret}"),
+            "CredentialsInvalid" => (Reason.EtcdCredentialsRejected, $". See {secret}"),
+            _ => (Reason.EtcdCopyFailed, ""),
         };
+        return new ConditionValue("False", reason, message + advice);
     }
 }

@@ -8,7 +8,7 @@ static class IdentityConsistentCondition
         if (SafetyRules.ClusterIdConflict(diagnosis) is Decision.Halt conflict)
             return new ConditionValue("False", conflict.Reason, conflict.Message);
         return diagnosis.View.Reports.Count == 0
-            ? new ConditionValue("Unknown", "NoAnswer", "no member answers the operator")
-            : new ConditionValue("True", "OneCluster", "every member that answers is of the same cluster");
+            ? new ConditionValue("Unknown", Reason.NotObserved, "no member answers the operator")
+            : new ConditionValue("True", Reason.OneCluster, "every member that answers is of the same cluster");
     }
 }

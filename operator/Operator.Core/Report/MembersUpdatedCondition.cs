@@ -8,7 +8,7 @@ static class MembersUpdatedCondition
     public static ConditionValue Judge(Diagnosis diagnosis)
     {
         if (diagnosis.InvalidSpec is { } invalid)
-            return new ConditionValue("Unknown", "InvalidSpec", invalid);
+            return new ConditionValue("Unknown", Reason.InvalidSpec, invalid);
         var outdated = diagnosis
             .Members.Where(member => member.Outdated)
             .Select(member => member.Name.ToString())
@@ -16,16 +16,16 @@ static class MembersUpdatedCondition
         if (outdated.Count == 0 && Rollback.IsInForce(diagnosis.View))
             return new ConditionValue(
                 "False",
-                "RolledBack",
+                Reason.RolledBack,
                 $"the wanted template failed: {diagnosis.View.Status.Update!.Message}"
             );
         if (outdated.Count == 0 && diagnosis is { View.Formed: false } && !diagnosis.Members.Any(IsRunning))
-            return new ConditionValue("Unknown", "NoMembers", "no member runs yet");
+            return new ConditionValue("Unknown", Reason.NoMembers, "no member runs yet");
         return outdated.Count == 0
-            ? new ConditionValue("True", "UpToDate", "every pod is made from the wanted template")
+            ? new ConditionValue("True", Reason.UpToDate, "every pod is made from the wanted template")
             : new ConditionValue(
                 "False",
-                "Outdated",
+                Reason.Outdated,
                 $"{outdated.Count} of {diagnosis.Members.Count} pods still run a former template:"
                     + $" {string.Join(", ", outdated)}"
             );

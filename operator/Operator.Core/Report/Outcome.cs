@@ -28,6 +28,15 @@ static class Outcome
         };
         return type is null
             ? null
-            : [Conditions.Set(before, type, new ConditionValue("True", phase!, message ?? ""), generation, now)];
+            :
+            [
+                Conditions.Set(
+                    before,
+                    type,
+                    new ConditionValue("True", type == Complete ? Reason.Succeeded : Reason.Failed, message ?? ""),
+                    generation,
+                    now
+                ),
+            ];
     }
 }

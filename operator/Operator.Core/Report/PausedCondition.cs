@@ -8,8 +8,8 @@ static class PausedCondition
         diagnosis.View.Spec.Paused
             ? new ConditionValue(
                 "True",
-                "PausedBySpec",
-                plan.Blocked.FirstOrDefault(blocked => blocked.Rule == "Pause")?.Message ?? "spec.paused is set"
+                Reason.Paused,
+                plan.Blocked.FirstOrDefault(blocked => blocked.Reason == Reason.Paused)?.Message ?? "spec.paused is set"
             )
-            : new ConditionValue("False", "NotPaused", "changes are carried out");
+            : new ConditionValue("False", Reason.NotPaused, "changes are carried out");
 }

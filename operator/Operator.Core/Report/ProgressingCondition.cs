@@ -7,7 +7,7 @@ static class ProgressingCondition
     public static ConditionValue Judge(Diagnosis diagnosis, Plan plan)
     {
         if (plan.Step is not null)
-            return new ConditionValue("True", plan.Rule, $"{plan.Rule}: {Words(plan.Step)}");
+            return new ConditionValue("True", Reason.Updating, $"{plan.Rule}: {Words(plan.Step)}");
         if (plan.Blocked is [var first, ..])
         {
             var waiting =
@@ -16,7 +16,7 @@ static class ProgressingCondition
             return new ConditionValue(waiting ? "True" : "False", first.Reason, $"{first.Rule}: {first.Message}");
         }
 
-        return new ConditionValue("False", Plan.Steady, "there is nothing to do");
+        return new ConditionValue("False", Reason.Steady, "there is nothing to do");
     }
 
     static string Words(Step step) =>

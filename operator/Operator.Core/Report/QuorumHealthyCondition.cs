@@ -7,12 +7,12 @@ static class QuorumHealthyCondition
     public static ConditionValue Judge(Diagnosis diagnosis)
     {
         if (!diagnosis.View.Formed)
-            return new ConditionValue("False", "NotFormed", "the cluster has not formed yet");
+            return new ConditionValue("False", Reason.Bootstrapping, "the cluster has not formed yet");
         if (diagnosis.View.Membership is not { } membership)
         {
             return diagnosis.View.Reports.Count == 0
-                ? new ConditionValue("Unknown", "NoAnswer", "no member answers the operator")
-                : new ConditionValue("False", "QuorumLost", "the members that answer reach no quorum");
+                ? new ConditionValue("Unknown", Reason.NotObserved, "no member answers the operator")
+                : new ConditionValue("False", Reason.QuorumLost, "the members that answer reach no quorum");
         }
 
         var voters = membership.Members.Count(member => !member.Learner);
@@ -20,12 +20,12 @@ static class QuorumHealthyCondition
         return healthy < quorum
             ? new ConditionValue(
                 "False",
-                "QuorumUnready",
+                Reason.QuorumUnready,
                 $"{healthy} of {voters} voters serve, and a quorum is {quorum}"
             )
             : new ConditionValue(
                 "True",
-                "QuorumServes",
+                Reason.QuorumServes,
                 $"{healthy} of {voters} voters serve; {healthy - quorum} of them may fail"
             );
     }

@@ -24,7 +24,7 @@ static class QuorumLostCondition
             : "No member answers";
         return new ConditionValue(
             "True",
-            "MembersLost",
+            Reason.QuorumLost,
             $"{lost.Count} of {voters} members are lost, and nothing can be read or written:"
                 + $" {string.Join("; ", lost.Select(Words))}.{MayComeBack(lost)} {best}"
         );
@@ -40,7 +40,7 @@ static class QuorumLostCondition
     /// its volume is.</summary>
     static string MayComeBack(List<MemberHealth> lost)
     {
-        var away = lost.Where(member => member.Loss?.Reason == Loss.NodeLost).ToList();
+        var away = lost.Where(member => member.Loss?.Reason == Reason.NodeLost).ToList();
         if (away.Count == 0)
             return "";
         var nodes = string.Join(' ', away.Select(member => member.Pod?.Spec?.NodeName).OfType<string>().Distinct());
@@ -77,6 +77,6 @@ static class QuorumLostCondition
 
     static string Words(MemberHealth member) =>
         member.Claim is null ? $"{member.Name} has lost its volume"
-        : member.Loss!.Reason == Loss.NodeLost ? $"{member.Name} may come back: {member.Loss.Message}"
+        : member.Loss!.Reason == Reason.NodeLost ? $"{member.Name} may come back: {member.Loss.Message}"
         : member.Loss.Message;
 }

@@ -10,35 +10,35 @@ static class ReadyCondition
     public static ConditionValue Judge(Diagnosis diagnosis, Plan plan)
     {
         if (diagnosis.InvalidSpec is { } error)
-            return new ConditionValue("False", "InvalidSpec", error);
+            return new ConditionValue("False", Reason.InvalidSpec, error);
         if (diagnosis.View.Cluster.Metadata.DeletionTimestamp is not null)
-            return new ConditionValue("False", "Deleting", "the StoreCluster is being deleted");
+            return new ConditionValue("False", Reason.Deleting, "the StoreCluster is being deleted");
         if (QuorumLostCondition.Judge(diagnosis) is { } lost)
-            return lost with { Status = "False", Reason = "QuorumLost" };
+            return lost with { Status = "False", Reason = Reason.QuorumLost };
         // All may serve, and clients read other data from one than from the next.
         if (SafetyRules.ClusterIdConflict(diagnosis) is Decision.Halt conflict)
             return new ConditionValue("False", conflict.Reason, conflict.Message);
-        if (plan.Blocked.FirstOrDefault(blocked => blocked.Reason == SeedRules.Lost) is { } seed)
+        if (plan.Blocked.FirstOrDefault(blocked => blocked.Reason == Reason.SeedLost) is { } seed)
             return new ConditionValue("False", seed.Reason, seed.Message!);
         // What a person has to act on comes before what passes by itself.
         if (diagnosis.Members.FirstOrDefault(member => member.Health.State == MemberState.Failed) is { } failed)
             return new ConditionValue("False", failed.Health.Reason, failed.Health.Message);
-        if (plan.Blocked.FirstOrDefault(blocked => blocked.Reason == PodTrial.Reason) is { } refused)
+        if (plan.Blocked.FirstOrDefault(blocked => blocked.Reason == Reason.PodRejected) is { } refused)
             return new ConditionValue("False", refused.Reason, refused.Message!);
-        if (plan is { Rule: "Certificates", Step: null, Blocked: [.., var certificates] })
+        if (plan is { Rule: RuleId.Certificates, Step: null, Blocked: [.., var certificates] })
             return new ConditionValue("False", certificates.Reason, certificates.Message!);
-        if (plan is { Rule: "Token", Step: null, Blocked: [.., var source] })
+        if (plan is { Rule: RuleId.Token, Step: null, Blocked: [.., var source] })
             return new ConditionValue("False", source.Reason, source.Message!);
         if (!diagnosis.View.Formed)
             return diagnosis.View.Status.Restoration is null
                 ? new ConditionValue(
                     "False",
-                    "Forming",
+                    Reason.Bootstrapping,
                     First(diagnosis) ?? Kept(diagnosis) ?? "the cluster is being formed"
                 )
                 : new ConditionValue(
                     "False",
-                    "Restoring",
+                    Reason.Restoring,
                     First(diagnosis) ?? "the cluster is being taken back to a backup"
                 );
         // Clients may be served while nobody answers the operator.
@@ -47,7 +47,7 @@ static class ReadyCondition
         if (diagnosis.View.Membership is null)
             return new ConditionValue(
                 "False",
-                "NoQuorum",
+                Reason.NoQuorum,
                 First(diagnosis) ?? "the store's member list cannot be read"
             );
         if (diagnosis.View.Spec.Paused)
@@ -57,46 +57,59 @@ static class ReadyCondition
         if (diagnosis.Operation is { } operation && plan.Step is not (Step.FinishOperation or Step.FinishRemoval))
             return new ConditionValue(
                 "False",
-                operation.Kind,
+                operation.Kind == Operations.Remove ? Reason.RemovingMember : Reason.AddingMember,
                 $"{ready} of {wanted} members serve; {operation.Kind} of {operation.Member} is under way"
             );
         if (First(diagnosis) is { } message)
-            return new ConditionValue("False", "MembersNotReady", $"{ready} of {wanted} members serve; {message}");
+            return new ConditionValue("False", Reason.MemberNotReady, $"{ready} of {wanted} members serve; {message}");
         if (ready != wanted)
-            return new ConditionValue("False", "Scaling", $"{ready} of {wanted} members serve");
+            return new ConditionValue("False", Reason.Scaling, $"{ready} of {wanted} members serve");
         // They answer, but refuse writes, or hold different data.
         if (StorageCondition.Judge(diagnosis) is { Status: "False" } storage)
             return storage;
         // Status is written before the step: what is wanted is not there because it is about to be.
         if (plan.Step is Step.Apply { Object: V1StatefulSet set })
-            return new ConditionValue("False", "Updating", $"the template of {set.Metadata.Name} is being changed");
+            return new ConditionValue(
+                "False",
+                Reason.Updating,
+                $"the template of {set.Metadata.Name} is being changed"
+            );
         if (
             plan.Blocked.All(blocked => !IsForLater(blocked))
             && VolumeRules.OfFormerClass(diagnosis).FirstOrDefault() is { } former
         )
             return new ConditionValue(
                 "False",
-                "Replacing",
+                Reason.Replacing,
                 $"{former.Name} has its volume of another StorageClass than"
                     + $" {diagnosis.View.Spec.Storage.StorageClassName}, and is about to be replaced"
             );
         // Until its window opens or its turn comes nobody is to wait for it, and MembersUpdated tells.
         if (plan.Blocked.FirstOrDefault(IsForLater) is { } later)
-            return new ConditionValue("True", "AllMembersServe", $"{ready} of {wanted} members serve; {later.Message}");
+            return new ConditionValue(
+                "True",
+                Reason.MembersReady,
+                $"{ready} of {wanted} members serve; {later.Message}"
+            );
         if (diagnosis.Members.FirstOrDefault(member => member.Outdated) is { } outdated)
-            return new ConditionValue("False", "Updating", $"pod {outdated.Name.Pod} still runs the former template");
+            return new ConditionValue(
+                "False",
+                Reason.Updating,
+                $"pod {outdated.Name.Pod} still runs the former template"
+            );
         if (AuthReadyCondition.Missing(diagnosis) is { } unasked)
             return unasked with { Status = "False" };
         return Rollback.IsInForce(diagnosis.View)
             ? new ConditionValue(
                 "False",
-                "RolledBack",
+                Reason.RolledBack,
                 $"{diagnosis.View.Status.Update!.Message}; the former template is back until the spec changes"
             )
-            : new ConditionValue("True", "AllMembersServe", $"{ready} of {wanted} members serve");
+            : new ConditionValue("True", Reason.MembersReady, $"{ready} of {wanted} members serve");
     }
 
-    static bool IsForLater(BlockedStatus blocked) => blocked.Reason is UpdateWindows.Reason or Rollout.Reason;
+    static bool IsForLater(BlockedStatus blocked) =>
+        blocked.Reason is Reason.OutsideUpdateWindow or Reason.RolloutThrottled;
 
     static ConditionValue AsItStands(Diagnosis diagnosis)
     {
@@ -104,14 +117,14 @@ static class ReadyCondition
         if (diagnosis.Voters.FirstOrDefault(voter => !voter.Ready) is { } silent)
             return new ConditionValue(
                 "False",
-                "MembersNotReady",
+                Reason.MemberNotReady,
                 $"{ready} of {voters} members serve; {silent.Health.Message}"
             );
         return StorageCondition.Judge(diagnosis) is { Status: "False" } storage
             ? storage
             : new ConditionValue(
                 "True",
-                "AllMembersServe",
+                Reason.MembersReady,
                 $"{ready} of {voters} members serve; what else is wanted waits while spec.paused is set"
             );
     }

@@ -10,17 +10,17 @@ static class RestoredCondition
         if (view.Spec.Bootstrap?.Restore is null && view.Status.Restoration is null)
             return null;
         if (view.Formed)
-            return new ConditionValue("True", "Restored", $"the cluster began with {Wanted(view)}");
+            return new ConditionValue("True", Reason.Restored, $"the cluster began with {Wanted(view)}");
         if (diagnosis.InvalidSpec is { } invalid)
-            return new ConditionValue("Unknown", "InvalidSpec", invalid);
+            return new ConditionValue("Unknown", Reason.InvalidSpec, invalid);
         if (view.Status.ClusterToken is null && RestoreSource.Of(view) is RestoreSource.Awaited awaited)
             return new ConditionValue("False", awaited.Reason, awaited.Message);
         // A new cluster has nothing to lose: another attempt is another StoreCluster. What to do about one that was
         // there before, its StoreRestore says.
-        if (diagnosis.Members.FirstOrDefault(member => member.Health.Reason == PodHealth.RestoreFailed) is { } failed)
+        if (diagnosis.Members.FirstOrDefault(member => member.Health.Reason == Reason.RestoreFailed) is { } failed)
             return new ConditionValue(
                 "False",
-                PodHealth.RestoreFailed,
+                Reason.RestoreFailed,
                 $"{failed.Health.Message}. It is tried again, and serves nothing until it succeeds"
                     + (
                         view.Status.Restoration is null
@@ -33,12 +33,11 @@ static class RestoredCondition
         var waits = diagnosis
             .Members.Select(member => member.Health)
             .Where(health =>
-                health.State == MemberState.Failed
-                || health.Reason is PodHealth.Unschedulable or PodHealth.VolumePending
+                health.State == MemberState.Failed || health.Reason is Reason.Unschedulable or Reason.VolumePending
             )
             .Select(health => $", which waits: {health.Message}")
             .FirstOrDefault();
-        return new ConditionValue("False", PodHealth.Restoring, $"{Wanted(view)} is being restored{waits}");
+        return new ConditionValue("False", Reason.Restoring, $"{Wanted(view)} is being restored{waits}");
     }
 
     static string Wanted(ClusterView view)

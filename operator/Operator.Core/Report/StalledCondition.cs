@@ -8,9 +8,9 @@ static class StalledCondition
     public static ConditionValue Judge(Diagnosis diagnosis, string? error)
     {
         if (diagnosis.InvalidSpec is { } invalid)
-            return new ConditionValue("True", "InvalidSpec", invalid);
+            return new ConditionValue("True", Reason.InvalidSpec, invalid);
         return error is null
-            ? new ConditionValue("False", "Reconciled", "the last pass succeeded")
-            : new ConditionValue("True", "StepFailed", error);
+            ? new ConditionValue("False", Reason.Reconciled, "the last pass succeeded")
+            : new ConditionValue("True", Reason.ObjectRejected, error);
     }
 }

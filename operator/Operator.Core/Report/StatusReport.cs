@@ -103,13 +103,13 @@ public static class StatusReport
         if (diagnosis.View.Spec.Paused)
             return "Paused";
         if (diagnosis.View.Spec.Suspend)
-            return SuspendRules.Reason;
+            return "Suspended";
         if (!diagnosis.View.Formed && diagnosis.View.Status.Restoration is not null)
             return "Restoring";
         if (diagnosis.View is { Formed: false, Status.ClusterToken: not null, Spec.Bootstrap.Etcd: not null })
             return "Following";
         if (!diagnosis.View.Formed)
-            return diagnosis.View.Status.ClusterToken is null ? "Pending" : "Forming";
+            return diagnosis.View.Status.ClusterToken is null ? "Pending" : "Bootstrapping";
         if (diagnosis.View.Membership is null)
             return "Unavailable";
         if (diagnosis.Operation is not null)
@@ -122,7 +122,7 @@ public static class StatusReport
             return "RolledBack";
         if (diagnosis.HealthyVoters.Count() != diagnosis.View.Spec.Replicas)
             return "Scaling";
-        return StorageCondition.Judge(diagnosis).Reason == StorageCondition.NoSpace ? "Full" : "Running";
+        return StorageCondition.Judge(diagnosis).Reason == Reason.NoSpace ? "Full" : "Running";
     }
 
     static MemberStatus Member(ClusterView view, MemberHealth member) =>
@@ -146,7 +146,7 @@ public static class StatusReport
                 .Pod?.Status?.ContainerStatuses?.FirstOrDefault(container => container.Name == "store")
                 ?.RestartCount,
             Version = member.Report?.Version,
-            Reason = member.Health.Reason.Length > 0 ? member.Health.Reason : null,
+            Reason = member.Ready ? null : member.Health.Reason,
             Message = member.Health.Message.Length > 0 ? member.Health.Message : null,
         };
 }

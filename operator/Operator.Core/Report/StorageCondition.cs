@@ -6,8 +6,6 @@ namespace Operator.Core;
 /// answers.</summary>
 static class StorageCondition
 {
-    public const string NoSpace = "NoSpace";
-
     /// <summary>The first way loses nothing.</summary>
     static string MakeRoom(ClusterView view, MemberName full)
     {
@@ -46,25 +44,23 @@ static class StorageCondition
     public static ConditionValue Judge(Diagnosis diagnosis)
     {
         if (
-            diagnosis.Members.FirstOrDefault(member =>
-                member.Health.Reason is PodHealth.DiskLost or PodHealth.DiskDamaged
-            ) is
+            diagnosis.Members.FirstOrDefault(member => member.Health.Reason is Reason.DiskLost or Reason.DiskDamaged) is
             { } lost
         )
             return new ConditionValue("False", lost.Health.Reason, lost.Health.Message);
         if (diagnosis.Members.Select(VolumeRules.LostWithPod).FirstOrDefault(why => why is not null) is { } deleted)
-            return new ConditionValue("False", VolumeRules.Deleting, $"{deleted}. {KeepData(diagnosis)}");
+            return new ConditionValue("False", Reason.VolumeDeleting, $"{deleted}. {KeepData(diagnosis)}");
         if (Raised(diagnosis, "CORRUPT") is not null)
-            return new ConditionValue("False", "Corrupt", Corrupt(diagnosis));
+            return new ConditionValue("False", Reason.Corrupt, Corrupt(diagnosis));
         if (Raised(diagnosis, "NOSPACE") is { } full)
             return new ConditionValue(
                 "False",
-                NoSpace,
+                Reason.NoSpace,
                 $"the quota is used up{Used(diagnosis, full)}, so writes are refused. {MakeRoom(diagnosis.View, full)}"
             );
         return diagnosis.View.Reports.Count == 0
-            ? new ConditionValue("Unknown", "NoAnswer", "no member answers")
-            : new ConditionValue("True", "Healthy", "no member has an alarm");
+            ? new ConditionValue("Unknown", Reason.NotObserved, "no member answers")
+            : new ConditionValue("True", Reason.Healthy, "no member has an alarm");
     }
 
     /// <summary>Every member tells of the alarms of all, so the one that tells need not be the one that

@@ -8,12 +8,12 @@ static class SuspendedCondition
 {
     public static ConditionValue Judge(Diagnosis diagnosis) =>
         diagnosis.View.Spec.Suspend
-            ? new ConditionValue("True", SuspendRules.Reason, SuspendRules.Words(diagnosis))
-            : new ConditionValue("False", "NotSuspended", "spec.suspend is not set");
+            ? new ConditionValue("True", Reason.Suspended, SuspendRules.Words(diagnosis))
+            : new ConditionValue("False", Reason.NotSuspended, "spec.suspend is not set");
 
     /// <summary>What a condition says that asks for members that serve.</summary>
     public static ConditionValue Over(Diagnosis diagnosis, ConditionValue judged) =>
         diagnosis.View.Spec.Suspend && diagnosis.InvalidSpec is null
-            ? new ConditionValue("False", SuspendRules.Reason, SuspendRules.Words(diagnosis))
+            ? new ConditionValue("False", Reason.Suspended, SuspendRules.Words(diagnosis))
             : judged;
 }

@@ -15,7 +15,7 @@ static class TopologySatisfiedCondition
             )
             .ToList();
         if (placed.Count == 0)
-            return new ConditionValue("Unknown", "NoMembers", "no member is on a node");
+            return new ConditionValue("Unknown", Reason.NoMembers, "no member is on a node");
         if (
             spread.Any(one => one.Key == SpreadSpec.Node)
             && placed.GroupBy(member => member.Pod!.Spec.NodeName).FirstOrDefault(group => group.Count() > 1)
@@ -23,7 +23,7 @@ static class TopologySatisfiedCondition
         )
             return new ConditionValue(
                 "False",
-                "SharedNode",
+                Reason.SharedNode,
                 $"{string.Join(" and ", node.Select(member => member.Name))} run on node {node.Key}: it takes"
                     + " all of them when it fails"
             );
@@ -34,17 +34,17 @@ static class TopologySatisfiedCondition
         )
             return new ConditionValue(
                 "Unknown",
-                "ZonesUnknown",
+                Reason.ZonesUnknown,
                 "no node holds two members; whether one zone holds them all is not known, as their pods have"
                     + $" no label {label}. The nodes have none, or this Kubernetes does not copy it"
             );
         // A zone may hold several members; it must not hold all of them.
         var zones = placed.Select(member => ZoneOf(diagnosis.View.Spec, member.Pod)).Distinct().ToList();
         return spread.Any(one => one.Key != SpreadSpec.Node) && placed.Count > 1 && zones is [{ } only]
-            ? new ConditionValue("False", "SharedZone", $"all members run in zone {only}")
+            ? new ConditionValue("False", Reason.SharedZone, $"all members run in zone {only}")
             : new ConditionValue(
                 "True",
-                "Spread",
+                Reason.Spread,
                 placed.Count < 2
                     ? "one member is on a node, and there is nothing to spread"
                     : "no node holds two members"

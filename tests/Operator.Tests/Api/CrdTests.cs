@@ -127,7 +127,7 @@ public sealed class CrdTests
     {
         var status = StatusReport.Build(
             Diagnosis.Of(new World().Formed(3).View()),
-            new Plan(null, Plan.Steady, []),
+            new Plan(null, RuleId.Steady, []),
             error: null
         );
         var text = KubernetesJson.Serialize(status);

@@ -42,7 +42,7 @@ public sealed partial class PageTests
             .Split("| rule | does | blocks with |")[1];
         var rows = table.Split("\n\n")[0].Split('\n').Where(row => row.StartsWith("| ", StringComparison.Ordinal));
         Assert.Equal(
-            Planner.Rules.Select(rule => rule.Name),
+            Planner.Rules.Select(rule => rule.Id.ToString()),
             rows.SelectMany(row => row.Split('|')[1].Trim().Split(", "))
         );
     }
@@ -109,8 +109,9 @@ public sealed partial class PageTests
     public void What_people_have_to_mend_of_backups_is_explained()
     {
         var page = File.ReadAllText(Repository.At("operator", "docs", "trouble.md"));
-        Assert.All(["Unreachable", "Denied", "Full", "Misconfigured"], reason =>
-            Assert.Contains($"| `{reason}` |", page, StringComparison.Ordinal)
+        Assert.All(
+            ["BackupTargetUnreachable", "BackupTargetDenied", "BackupTargetFull", "BackupMisconfigured"],
+            reason => Assert.Contains($"| `{reason}` |", page, StringComparison.Ordinal)
         );
     }
 

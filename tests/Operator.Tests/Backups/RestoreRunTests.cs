@@ -697,8 +697,8 @@ public sealed class RestoreRunTests
                 [
                     new BlockedStatus
                     {
-                        Rule = "Validate",
-                        Reason = "InvalidSpec",
+                        Rule = RuleId.Validate,
+                        Reason = Reason.InvalidSpec,
                         Message = "spec.auth.rootSecret is missing",
                     },
                 ],

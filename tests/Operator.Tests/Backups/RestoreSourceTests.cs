@@ -144,8 +144,8 @@ public sealed class RestoreSourceTests
     public void A_cluster_whose_status_was_lost_does_not_form_anew_while_its_StoreBackup_is_gone()
     {
         var lost = Seed(TicketKind.Form);
-        Assert.Equal((null, "Token"), (lost.Step, lost.Rule));
-        Assert.Equal("BackupMissing", Assert.Single(lost.Blocked).Reason);
+        Assert.Equal((null, RuleId.Token), (lost.Step, lost.Rule));
+        Assert.Equal(Reason.BackupMissing, Assert.Single(lost.Blocked).Reason);
     }
 
     [Fact]

@@ -73,7 +73,7 @@ public sealed class RestoreTests
         {
             var changed = begun.Spec(spec => spec with { Bootstrap = other });
             Assert.StartsWith("spec.bootstrap", SpecValidation.Check(changed.Cluster()), StringComparison.Ordinal);
-            Assert.Equal("Validate", changed.Plan().Rule);
+            Assert.Equal(RuleId.Validate, changed.Plan().Rule);
         }
     }
 
@@ -242,7 +242,7 @@ public sealed class RestoreTests
             Of(
                 StatusReport.Build(
                     Diagnosis.Of(Latched(new World().Formed(3)).View()),
-                    new Plan(null, Plan.Steady, []),
+                    new Plan(null, RuleId.Steady, []),
                     error: null
                 ),
                 "Restored"

@@ -116,7 +116,7 @@ public sealed class ScheduleRunTests
         var run = story.Pass(At("2026-11-27T09:00:00Z"));
         story.Pass(At("2026-11-27T09:00:01Z"));
         Assert.Equal(made is null ? [] : [made], story.Made);
-        Assert.Equal(made is null ? "Missed" : "Waiting", Assert.Single(run.Status.Conditions!).Reason);
+        Assert.Equal(made is null ? "BackupMissed" : "Scheduled", Assert.Single(run.Status.Conditions!).Reason);
         Assert.Equal(At("2026-11-28T02:00:00Z"), run.Status.NextScheduleTime);
     }
 
@@ -128,16 +128,16 @@ public sealed class ScheduleRunTests
         story.Pass(At("2026-11-24T02:00:00Z"));
         story.Pass(At("2026-11-25T02:00:00Z"));
         Assert.Single(story.Made);
-        Assert.Equal("Skipped", story.Condition.Reason);
+        Assert.Equal("BackupSkipped", story.Condition.Reason);
         Assert.Contains("nightly-202611240200 is still under way", story.Condition.Message, StringComparison.Ordinal);
         story.End(StoreBackupStatus.Succeeded, At("2026-11-25T03:00:00Z"));
         var run = story.Pass(At("2026-11-25T03:00:01Z"));
         Assert.Equal(
-            ("Skipped", At("2026-11-25T03:00:00Z"), null),
+            ("BackupSkipped", At("2026-11-25T03:00:00Z"), null),
             (story.Condition.Reason, run.Status.LastSuccessfulTime, run.Status.Active)
         );
         story.Pass(At("2026-11-26T02:00:00Z"));
-        Assert.Equal(("Waiting", 2), (story.Condition.Reason, story.Made.Count));
+        Assert.Equal(("Scheduled", 2), (story.Condition.Reason, story.Made.Count));
     }
 
     [Fact]
@@ -258,7 +258,7 @@ public sealed class ScheduleRunTests
     [InlineData("0 0 2 * * *", "UTC", "InvalidSchedule", "has 6 fields; leave out the seconds: 0 2 * * *")]
     [InlineData("H 2 * * *", "UTC", "InvalidSchedule", "H")]
     [InlineData("0 0 31 2 *", "UTC", "InvalidSchedule", "no calendar has")]
-    [InlineData("0 2 * * *", "Europe/Nowhere", "UnknownTimeZone", "Europe/Nowhere")]
+    [InlineData("0 2 * * *", "Europe/Nowhere", "InvalidSchedule", "Europe/Nowhere")]
     public void What_is_wrong_is_said_in_one_sentence_and_nothing_is_made(
         string cron,
         string zone,
@@ -303,7 +303,7 @@ public sealed class ScheduleRunTests
         Assert.Empty(story.Made);
         story.Cluster = BackedUp;
         story.Pass(At("2026-11-24T10:00:00Z"));
-        Assert.Equal(("True", "Waiting"), (story.Condition.Status, story.Condition.Reason));
+        Assert.Equal(("True", "Scheduled"), (story.Condition.Status, story.Condition.Reason));
         story.Pass(At("2026-11-25T02:00:01Z"));
         Assert.Equal(["nightly-202611250200"], story.Made);
     }
@@ -316,7 +316,7 @@ public sealed class ScheduleRunTests
         story.Pass(At("2026-11-23T10:00:00Z"));
         story.Change(schedule.Spec);
         story.Pass(At("2026-11-23T11:00:00Z"));
-        Assert.Equal("Waiting", story.Condition.Reason);
+        Assert.Equal("Scheduled", story.Condition.Reason);
         story.Pass(At("2026-11-24T02:00:00Z"));
         Assert.Single(story.Made);
     }

@@ -51,7 +51,7 @@ sealed class ScheduleStory(StoreBackupSchedule schedule, TimeZoneInfo? zone = nu
         told.AddRange(
             ScheduleNews
                 .Of(current, status, Backups)
-                .Select(news => $"{(news.Good ? "" : "! ")}{news.Reason}: {news.Note}")
+                .Select(news => $"{(news.Reason.IsFault ? "! " : "")}{news.Reason}: {news.Note}")
         );
         current = current with { Status = status };
     }

@@ -58,7 +58,7 @@ public sealed class AuthorityRotationTests
     {
         var world = new TlsWorld(3).Rotation(Side, RotationStatus.Announcing, "an authority that is gone already");
         Assert.Null(world.Plan().Step);
-        Assert.Equal("AuthorityUnclear", Assert.Single(world.Plan().Blocked).Reason);
+        Assert.Equal(Reason.CAAmbiguous, Assert.Single(world.Plan().Blocked).Reason);
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class AuthorityRotationTests
         Accept(world, 1, 2);
         Assert.Null(world.Plan().Step);
         var blocked = Assert.Single(world.Plan().Blocked);
-        Assert.Equal("AuthorityNotTrustedYet", blocked.Reason);
+        Assert.Equal(Reason.CANotTrustedYet, blocked.Reason);
         Assert.StartsWith("orders-3 ", blocked.Message, StringComparison.Ordinal);
         Accept(world, 3);
         Assert.Equal(RotationStatus.Reissuing, Assert.IsType<Step.Rotate>(world.Plan().Step).Rotation.Phase);
@@ -93,7 +93,7 @@ public sealed class AuthorityRotationTests
             .Rotation(TlsSide.Client, RotationStatus.Announcing, before.Current.Key);
         world.Shakes(1, TlsSide.Client, new Handshake("1", AcceptsNext: true));
         world.IssueAll(TlsSide.Client, World.Now.AddSeconds(-299));
-        Assert.Equal("AuthorityOverlap", Assert.Single(world.Plan().Blocked).Reason);
+        Assert.Equal(Reason.CAOverlap, Assert.Single(world.Plan().Blocked).Reason);
         world.IssueAll(TlsSide.Client, World.Now.AddSeconds(-300));
         Assert.IsType<Step.Rotate>(world.Plan().Step);
     }
@@ -116,7 +116,7 @@ public sealed class AuthorityRotationTests
         Assert.Equal(lost.Next!.Key, world.Leaf("orders-2-peer-tls").SignedBy);
         // It trusts both, as all others do: nothing is written again.
         Assert.Null(world.Plan().Step);
-        Assert.Equal("AuthorityNotTrustedYet", Assert.Single(world.Plan().Blocked).Reason);
+        Assert.Equal(Reason.CANotTrustedYet, Assert.Single(world.Plan().Blocked).Reason);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class AuthorityRotationTests
         var issue = Assert.IsType<Step.IssueCertificate>(world.Plan().Step);
         Assert.Equal(("orders-1-peer-tls", "its authority is not the one in use"), (issue.Wanted.Secret, issue.Why));
         world.IssueAll(Side, World.Now);
-        Assert.Equal("CertificateNotLoaded", Assert.Single(world.Plan().Blocked).Reason);
+        Assert.Equal(Reason.CertificateNotLoaded, Assert.Single(world.Plan().Blocked).Reason);
         foreach (var member in new[] { 1, 2, 3 })
             world.Shakes(
                 member,
@@ -183,7 +183,7 @@ public sealed class AuthorityRotationTests
     {
         var world = Announced();
         world.Base.Spec(spec => spec with { Replicas = 5 });
-        Assert.Equal("Scale", world.Plan().Rule);
+        Assert.Equal(RuleId.Scale, world.Plan().Rule);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class CertificateRulesTests
     {
         var plan = new TlsWorld(3).Plan();
         Assert.Null(plan.Step);
-        Assert.Equal(Plan.Steady, plan.Rule);
+        Assert.Equal(RuleId.Steady, plan.Rule);
         Assert.Empty(plan.Blocked);
     }
 
@@ -209,10 +209,10 @@ public sealed class CertificateRulesTests
         left.Metadata.Uid = "left";
         world.Replace(left);
         world.Base.Spec(spec => spec with { Replicas = 5 });
-        Assert.NotEqual("LeftoverCertificates", world.Plan().Rule);
+        Assert.NotEqual(RuleId.LeftoverCertificates, world.Plan().Rule);
         world.Base.Spec(spec => spec with { Replicas = 3 });
-        Assert.Equal("LeftoverCertificates", world.Plan().Rule);
-        Assert.False(Planner.IsNeeded("LeftoverCertificates", world.View()));
+        Assert.Equal(RuleId.LeftoverCertificates, world.Plan().Rule);
+        Assert.False(Planner.IsNeeded(RuleId.LeftoverCertificates, world.View()));
         // It has a finalizer.
         left.Metadata.DeletionTimestamp = World.Now;
         Assert.Null(world.Plan().Step);
@@ -240,7 +240,7 @@ public sealed class CertificateRulesTests
         left.Metadata.DeletionTimestamp = World.Now;
         var plan = Decide();
         Assert.Null(plan.Step);
-        Assert.Contains(plan.Blocked, blocked => blocked.Reason == "SecretDeleting");
+        Assert.Contains(plan.Blocked, blocked => blocked.Reason == Reason.SecretDeleting);
     }
 
     [Fact]
@@ -251,7 +251,7 @@ public sealed class CertificateRulesTests
         var plan = Planner.Decide(Diagnosis.Of(world.Base.View()));
         Assert.Null(plan.Step);
         var blocked = Assert.Single(plan.Blocked);
-        Assert.Equal(("Certificates", "SecretsUnreadable"), (blocked.Rule, blocked.Reason));
+        Assert.Equal((RuleId.Certificates, Reason.SecretsUnreadable), (blocked.Rule, blocked.Reason));
         Assert.Contains("403 Forbidden: no", blocked.Message, StringComparison.Ordinal);
     }
 
@@ -263,7 +263,7 @@ public sealed class CertificateRulesTests
             .Spec(spec => spec with { Tls = new TlsSpec { Client = new ClientTlsSpec() } });
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Equal("InvalidSpec", Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(Reason.InvalidSpec, Assert.Single(plan.Blocked).Reason);
         Assert.Contains(
             "spec.tls.client was absent when the cluster began",
             plan.Blocked[0].Message,
@@ -299,7 +299,7 @@ public sealed class CertificateRulesTests
             )
         );
         var condition = status.Conditions!.Single(condition => condition.Type == ConditionTypes.CertificatesReady);
-        Assert.Equal(("True", "Loading"), (condition.Status, condition.Reason));
+        Assert.Equal(("True", "CertificateNotLoaded"), (condition.Status, condition.Reason));
     }
 
     [Fact]
@@ -310,6 +310,6 @@ public sealed class CertificateRulesTests
         var condition = world
             .Report()
             .Conditions!.Single(condition => condition.Type == ConditionTypes.CertificatesReady);
-        Assert.Equal(("False", "Expired"), (condition.Status, condition.Reason));
+        Assert.Equal(("False", "CertificateExpired"), (condition.Status, condition.Reason));
     }
 }

@@ -33,7 +33,10 @@ public sealed class GivenCertificatesTests
             );
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Equal(("Certificates", "SecretMissing"), (Assert.Single(plan.Blocked).Rule, plan.Blocked[0].Reason));
+        Assert.Equal(
+            (RuleId.Certificates, Reason.SecretMissing),
+            (Assert.Single(plan.Blocked).Rule, plan.Blocked[0].Reason)
+        );
         var status = StatusReport.Build(Diagnosis.Of(world.View()), plan, error: null);
         foreach (var type in new[] { ConditionTypes.Ready, ConditionTypes.CertificatesReady })
         {
@@ -53,7 +56,7 @@ public sealed class GivenCertificatesTests
         var world = Formed();
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Equal(("Steady", "SecretMissing"), (plan.Rule, Assert.Single(plan.Blocked).Reason));
+        Assert.Equal((RuleId.Steady, Reason.SecretMissing), (plan.Rule, Assert.Single(plan.Blocked).Reason));
     }
 
     public static TheoryData<string, string, string> Flaws =>
@@ -65,7 +68,7 @@ public sealed class GivenCertificatesTests
             { "not PEM", "SecretInvalid", "tls.crt of Secret corporate is no certificate in PEM" },
             { "authority not PEM", "SecretInvalid", "ca.crt of Secret corporate is no certificate in PEM" },
             { "another's key", "SecretInvalid", "tls.key of Secret corporate is not the key of its tls.crt" },
-            { "expired", "Expired", "the certificate in Secret corporate expired at 2026-11-22" },
+            { "expired", "CertificateExpired", "the certificate in Secret corporate expired at 2026-11-22" },
             { "of tomorrow", "CertificateUntrusted", "is not valid before 2026-11-24" },
             { "another authority", "CertificateUntrusted", "is signed by none of the authorities in its ca.crt" },
             { "with an authority that ended", "CertificateUntrusted", "has an authority that is not valid now" },
@@ -84,7 +87,7 @@ public sealed class GivenCertificatesTests
     {
         var plan = Formed().Given(Flawed(flaw)).Plan();
         var blocked = Assert.Single(plan.Blocked);
-        Assert.Equal(("Certificates", reason), (blocked.Rule, blocked.Reason));
+        Assert.Equal((RuleId.Certificates, reason), (blocked.Rule, blocked.Reason.ToString()));
         Assert.Contains(said, blocked.Message, StringComparison.Ordinal);
     }
 
@@ -100,7 +103,7 @@ public sealed class GivenCertificatesTests
         Assert.Empty(Formed().Given(Secret(pem, key, between.Pem)).Plan().Blocked);
         Assert.Equal(
             "CertificateUntrusted",
-            Assert.Single(Formed().Given(Secret(pem, key, root.Pem)).Plan().Blocked).Reason
+            Assert.Single(Formed().Given(Secret(pem, key, root.Pem)).Plan().Blocked).Reason.ToString()
         );
     }
 
@@ -112,12 +115,14 @@ public sealed class GivenCertificatesTests
         var plan = Outdated().Given(Flawed("expired")).Plan();
         Assert.Null(plan.Step);
         Assert.Contains(plan.Blocked, blocked =>
-            blocked is { Rule: "Roll", Reason: "Expired" }
+            blocked is { Rule: RuleId.Roll, Reason: Reason.CertificateExpired }
             && blocked.Message!.StartsWith("orders-2 keeps running as it is", StringComparison.Ordinal)
         );
-        Assert.Contains(Outdated().Plan().Blocked, blocked => blocked is { Rule: "Roll", Reason: "SecretMissing" });
+        Assert.Contains(Outdated().Plan().Blocked, blocked =>
+            blocked is { Rule: RuleId.Roll, Reason: Reason.SecretMissing }
+        );
         Assert.Contains(Outdated().Given(Flawed("for one member")).Plan().Blocked, blocked =>
-            blocked is { Rule: "Roll", Reason: "SecretInvalid" }
+            blocked is { Rule: RuleId.Roll, Reason: Reason.SecretInvalid }
             && blocked.Message!.StartsWith(
                 "orders-2 keeps running as it is: the certificate in Secret corporate is not for"
                     + " orders-2-0.orders-peers.shop.svc",

@@ -28,10 +28,10 @@ public sealed class ManagedCertificatesTests
     [Fact]
     public void Without_cert_manager_nothing_begins_and_a_condition_says_so()
     {
-        var view = Begun().View() with { ManagedRefused = ("CertManagerMissing", "install cert-manager") };
+        var view = Begun().View() with { ManagedRefused = (Reason.CertManagerMissing, "install cert-manager") };
         var plan = Planner.Decide(Diagnosis.Of(view));
         Assert.Null(plan.Step);
-        Assert.Equal("CertManagerMissing", Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(Reason.CertManagerMissing, Assert.Single(plan.Blocked).Reason);
         Assert.Equal(
             "CertManagerMissing",
             StatusReport
@@ -69,9 +69,9 @@ public sealed class ManagedCertificatesTests
         Assert.Equal(["127.0.0.1", "192.0.2.7"], asked[^1].Spec.IpAddresses!);
         Assert.Null(asked[0].Spec.DnsNames);
         var plan = Planner.Decide(Diagnosis.Of(view));
-        Assert.Equal(("Certificates", "CertificatePending"), (plan.Rule, Assert.Single(plan.Blocked).Reason));
+        Assert.Equal((RuleId.Certificates, Reason.CertificatePending), (plan.Rule, Assert.Single(plan.Blocked).Reason));
         view = view with { Given = Secrets(asked) };
-        Assert.Equal("Form", Planner.Decide(Diagnosis.Of(view)).Rule);
+        Assert.Equal(RuleId.Form, Planner.Decide(Diagnosis.Of(view)).Rule);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class ManagedCertificatesTests
             Given = Secrets(managed.Where(certificate => certificate.Metadata.Name != "orders-1-server-tls")),
         };
         var blocked = Assert.Single(Planner.Decide(Diagnosis.Of(view)).Blocked);
-        Assert.Equal(("Certificates", "CertificatePending"), (blocked.Rule, blocked.Reason));
+        Assert.Equal((RuleId.Certificates, Reason.CertificatePending), (blocked.Rule, blocked.Reason));
         Assert.Equal(
             "cert-manager has yet to sign Certificate orders-1-server-tls; it says DoesNotExist: Referenced"
                 + " \"ClusterIssuer\" not found: corporate",
@@ -99,7 +99,7 @@ public sealed class ManagedCertificatesTests
         var view = Formed(Tls, out var managed);
         view.Given["orders-client-tls"].Data.Remove("ca.crt");
         var blocked = Assert.Single(Planner.Decide(Diagnosis.Of(view)).Blocked);
-        Assert.Equal("SecretInvalid", blocked.Reason);
+        Assert.Equal(Reason.SecretInvalid, blocked.Reason);
         Assert.Contains("its issuer does not tell whom to trust", blocked.Message, StringComparison.Ordinal);
     }
 
@@ -159,7 +159,9 @@ public sealed class ManagedCertificatesTests
             var plan = Planner.Decide(Diagnosis.Of(view));
             Assert.Null(plan.Step);
             return Assert
-                .Single(plan.Blocked, blocked => blocked is { Rule: "Certificates", Reason: "CertificateNotLoaded" })
+                .Single(plan.Blocked, blocked =>
+                    blocked is { Rule: RuleId.Certificates, Reason: Reason.CertificateNotLoaded }
+                )
                 .Message!;
         }
     }

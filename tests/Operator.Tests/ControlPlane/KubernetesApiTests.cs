@@ -65,11 +65,11 @@ public sealed class KubernetesApiTests(ControlPlane plane)
         var changed = made with
         {
             Spec = made.Spec with { Replicas = 5 },
-            Status = new StoreClusterStatus { Phase = "Forming" },
+            Status = new StoreClusterStatus { Phase = "Bootstrapping" },
         };
         var written = (await plane.Api.ReplaceStatusAsync(changed, Stop)).Value!;
         Assert.Equal(
-            (3, "Forming", made.Metadata.Generation),
+            (3, "Bootstrapping", made.Metadata.Generation),
             (written.Spec.Replicas, written.Status!.Phase, written.Metadata.Generation)
         );
         var late = await plane.Api.ReplaceStatusAsync(

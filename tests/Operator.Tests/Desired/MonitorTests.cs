@@ -72,7 +72,7 @@ public sealed class MonitorTests
         );
         simulation.SendEvents();
         Assert.Single(simulation.Table.List("events"), item =>
-            (string?)item["reason"] == MemberMonitor.Unreadable && (string?)item["type"] == "Warning"
+            (string?)item["reason"] == "PodMonitorUnreadable" && (string?)item["type"] == "Warning"
         );
     }
 }

@@ -41,7 +41,10 @@ public sealed class UnreadableObjectTests
         simulation.Apply("orders", HostileObjects.Spec("""{"storage":null}"""));
         simulation.Run(TimeSpan.FromSeconds(5));
         Assert.True(simulation.Has("orders-1"));
-        Assert.Equal("Unreadable", (string?)ConditionOf(simulation, "storeclusters", "orders", "Ready")["reason"]);
+        Assert.Equal(
+            "ObjectUnreadable",
+            (string?)ConditionOf(simulation, "storeclusters", "orders", "Ready")["reason"]
+        );
         simulation.Apply("orders", Scenario.Spec(3));
         simulation.RunUntilSettled("orders");
     }
@@ -82,7 +85,7 @@ public sealed class UnreadableObjectTests
             () => $"{simulation.Backup("now").Status}"
         );
         var said = ConditionOf(simulation, plural, "hostile", ConditionTypes.Stalled);
-        Assert.Equal(("True", "Unreadable"), ((string?)said["status"], (string?)said["reason"]));
+        Assert.Equal(("True", "ObjectUnreadable"), ((string?)said["status"], (string?)said["reason"]));
         Assert.Contains(words, (string?)said["message"], StringComparison.Ordinal);
     }
 
@@ -239,7 +242,7 @@ public sealed class UnreadableObjectTests
         simulation.Apply("orders", Scenario.Spec(1));
         simulation.RunUntilSettled("orders");
         var ready = ConditionOf(simulation, "storeclusters", "hostile", ConditionTypes.Ready);
-        Assert.Equal("Unreadable", (string?)ready["reason"]);
+        Assert.Equal("ObjectUnreadable", (string?)ready["reason"]);
         Assert.Contains(words, (string?)ready["message"], StringComparison.Ordinal);
     }
 
@@ -361,7 +364,7 @@ public sealed class UnreadableObjectTests
             Unreadable = [.. store.UnreadableOf(orders).Select(flaw => $"{flaw.Kind} {flaw.Key.Name}: {flaw.Why}")],
         };
         var plan = Planner.Decide(Diagnosis.Of(view));
-        Assert.Equal((null, "ObjectUnreadable"), (plan.Step, plan.Blocked[^1].Reason));
+        Assert.Equal((null, Reason.ObjectUnreadable), (plan.Step, plan.Blocked[^1].Reason));
     }
 
     /// <summary>Pods that never run, each with the operator's label and a megabyte in an argument.</summary>

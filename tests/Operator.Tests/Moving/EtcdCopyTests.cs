@@ -47,14 +47,14 @@ public sealed class EtcdCopyTests
     }
 
     [Theory]
-    [InlineData("Unreachable", "spec.bootstrap.etcd.endpoints")]
-    [InlineData("ConnectionClosed", "tls.crt and tls.key in Secret etcd-client")]
-    [InlineData("CertificateRefused", "ca.crt")]
-    [InlineData("LoginRefused", "etcd-root-password in Secret etcd-client")]
-    [InlineData("CredentialsInvalid", "Secret etcd-client")]
-    [InlineData("TooOld", "update it")]
-    [InlineData("Copying", "update it")]
-    public void What_is_wrong_is_a_condition_that_says_what_to_do(string reason, string advice)
+    [InlineData("Unreachable", "spec.bootstrap.etcd.endpoints", Reason.EtcdUnreachable)]
+    [InlineData("ConnectionClosed", "tls.crt and tls.key in Secret etcd-client", Reason.EtcdCredentialsRejected)]
+    [InlineData("CertificateRefused", "ca.crt", Reason.EtcdCredentialsRejected)]
+    [InlineData("LoginRefused", "etcd-root-password in Secret etcd-client", Reason.EtcdCredentialsRejected)]
+    [InlineData("CredentialsInvalid", "Secret etcd-client", Reason.EtcdCredentialsRejected)]
+    [InlineData("TooOld", "update it", Reason.EtcdCopyFailed)]
+    [InlineData("Copying", "update it", Reason.CopyingEtcd)]
+    public void What_is_wrong_is_a_condition_that_says_what_to_do(string reason, string advice, Reason reported)
     {
         var copied = Judge(
             new EtcdCopy
@@ -64,20 +64,20 @@ public sealed class EtcdCopyTests
                 Message = "update it",
             }
         );
-        Assert.Equal(("False", reason), (copied.Status, copied.Reason));
+        Assert.Equal(("False", reported), (copied.Status, copied.Reason));
         Assert.Contains(advice, copied.Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("Copying", null, "False", "Copying")]
-    [InlineData("Following", 2L, "True", "Following")]
-    [InlineData("Following", 31L, "False", "Behind")]
-    [InlineData("Following", null, "False", "Behind")]
+    [InlineData("Copying", null, "False", "CopyingEtcd")]
+    [InlineData("Following", 2L, "True", "FollowingEtcd")]
+    [InlineData("Following", 31L, "False", "EtcdCopyBehind")]
+    [InlineData("Following", null, "False", "EtcdCopyBehind")]
     [InlineData("SwitchingOver", 1L, "True", "SwitchingOver")]
     public void It_is_copied_while_it_keeps_up(string stage, long? lag, string status, string reason)
     {
         var copied = Judge(new EtcdCopy { Stage = stage, LagSeconds = lag });
-        Assert.Equal((status, reason), (copied.Status, copied.Reason));
+        Assert.Equal((status, reason), (copied.Status, copied.Reason.ToString()));
     }
 
     [Fact]
@@ -87,10 +87,9 @@ public sealed class EtcdCopyTests
         {
             Stage = "x",
             ClusterId = "<b>",
-            Reason = "no such word",
             Message = "a\n" + new string('b', 9000),
         }.Bounded();
-        Assert.Equal(("Copying", null, "Failed"), (said.Stage, said.ClusterId, said.Reason));
+        Assert.Equal(("Copying", null), (said.Stage, said.ClusterId));
         Assert.StartsWith("a b", said.Message, StringComparison.Ordinal);
         Assert.Equal(1024, said.Message!.Length);
     }
@@ -110,7 +109,7 @@ public sealed class EtcdCopyTests
         var anew = Scenario.Following(Scenario.Spec(1), Etcd);
         simulation.Apply(Orders, anew);
         simulation.RunUntil(
-            () => simulation.Cluster(Orders).Status?.Blocked is [{ Reason: "VolumesKept" }],
+            () => simulation.Cluster(Orders).Status?.Blocked is [{ Reason: Reason.VolumesKept }],
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Orders)
         );

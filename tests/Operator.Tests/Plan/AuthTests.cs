@@ -10,7 +10,7 @@ public sealed class AuthTests
 
     [Fact]
     public void Without_a_wish_for_it_authentication_is_nobodys_concern() =>
-        Assert.Equal(Plan.Steady, new World().Formed(3).Plan().Rule);
+        Assert.Equal(RuleId.Steady, new World().Formed(3).Plan().Rule);
 
     [Fact]
     public void The_first_thing_is_a_note_in_status() =>
@@ -40,7 +40,7 @@ public sealed class AuthTests
     [Fact]
     public void Its_own_lost_Secret_comes_before_roots_while_it_is_logged_in()
     {
-        foreach (var root in new[] { Secret, new RootSecret(null, "RootSecretMissing") })
+        foreach (var root in new[] { Secret, new RootSecret(null, Reason.RootSecretMissing) })
         {
             var lost = On() with { Root = root, RootHasPassword = false, LoginSecretUid = null };
             Assert.Equal(OwnLogin.Operator, Acts<Step.CreateLogin>(Asking(taken: true), lost).Login);
@@ -62,7 +62,7 @@ public sealed class AuthTests
 
     [Fact]
     public void A_password_that_was_noted_is_left_alone() =>
-        Assert.Equal(Plan.Steady, PlanOf(Asking(taken: true, "root/password@7"), On()).Rule);
+        Assert.Equal(RuleId.Steady, PlanOf(Asking(taken: true, "root/password@7"), On()).Rule);
 
     [Fact]
     public void While_nobody_can_be_asked_nothing_is_changed() =>
@@ -94,7 +94,7 @@ public sealed class AuthTests
                 }
             );
             Assert.Null(plan.Step);
-            Assert.Equal("LoginSecretUnreadable", Assert.Single(plan.Blocked).Reason);
+            Assert.Equal(Reason.LoginSecretUnreadable, Assert.Single(plan.Blocked).Reason);
         }
     }
 
@@ -104,7 +104,7 @@ public sealed class AuthTests
         var blocked = Assert.Single(
             PlanOf(Asking(taken: true), On() with { LoggedInAs = LoginUser.None, Refused = true }).Blocked
         );
-        Assert.Equal("LockedOut", blocked.Reason);
+        Assert.Equal(Reason.LockedOut, blocked.Reason);
         Assert.Contains(
             "put root's present password under the key password of Secret root",
             blocked.Message,
@@ -177,7 +177,7 @@ public sealed class AuthTests
         var diagnosis = Diagnosis.Of(view);
         var plan = Planner.Decide(diagnosis);
         Assert.IsType<Step.StartOperation>(plan.Step);
-        Assert.Equal(reason, Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(reason, Assert.Single(plan.Blocked).Reason.ToString());
         var condition = StatusReport
             .Build(diagnosis, plan, error: null)
             .Conditions!.Single(condition => condition.Type == ConditionTypes.AuthReady);
@@ -243,7 +243,7 @@ public sealed class AuthTests
     {
         var plan = PlanOf(BackedUp(), On() with { Agents = new AgentsAccess { SecretUnread = "it exists" } });
         Assert.Null(plan.Step);
-        Assert.Equal("AgentLoginUnreadable", Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(Reason.AgentLoginUnreadable, Assert.Single(plan.Blocked).Reason);
         var withoutAgents = Asking(taken: true, "root/password@7");
         Assert.Empty(
             PlanOf(withoutAgents, On() with { Agents = new AgentsAccess { SecretUnread = "it exists" } }).Blocked

@@ -19,7 +19,7 @@ public sealed class FormationTests
             world.Member(number, member => member.HasSet = false);
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Equal(("Form", "PodStopping"), (Assert.Single(plan.Blocked).Rule, plan.Blocked[0].Reason));
+        Assert.Equal((RuleId.Form, Reason.PodTerminating), (Assert.Single(plan.Blocked).Rule, plan.Blocked[0].Reason));
     }
 
     /// <summary>Status has the token again, and no StatefulSet is left to tell that the cluster has formed.</summary>
@@ -89,7 +89,7 @@ public sealed class FormationTests
             })
             .Plan();
         Assert.Null(plan.Step);
-        Assert.Equal("SeedStarting", Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(Reason.Bootstrapping, Assert.Single(plan.Blocked).Reason);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class FormationTests
             world.Member(number, member => member.HasClaim = false);
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Equal("StatusLost", Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(Reason.StatusLost, Assert.Single(plan.Blocked).Reason);
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class FormationTests
         var former = new World().Member(1).View().Claims;
         var view = new World().Spec(Scenario.Encrypted).View() with { Claims = former };
         var kept = Assert.Single(Planner.Decide(Diagnosis.Of(view)).Blocked);
-        Assert.Equal("VolumesKept", kept.Reason);
+        Assert.Equal(Reason.VolumesKept, kept.Reason);
         Assert.Contains(
             "kubectl annotate pvc data-orders-1-0 -n shop --overwrite storecluster.io/removed=Retain",
             kept.Message,

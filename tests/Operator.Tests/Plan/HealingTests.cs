@@ -29,7 +29,7 @@ public sealed class HealingTests
 
     [Fact]
     public void A_silent_node_is_waited_for() =>
-        Blocked("WaitingForReturn", new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: 119)));
+        Blocked("FailoverDelay", new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: 119)));
 
     [Fact]
     public void A_node_that_stays_silent_costs_the_member_its_place() =>
@@ -40,8 +40,8 @@ public sealed class HealingTests
     public void A_node_that_is_lost_tomorrow_by_the_operators_clock_is_lost_and_the_clock_is_named()
     {
         var world = new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: -86400));
-        Assert.Equal(Loss.NodeLost, Diagnosis.Of(world.View()).Find("orders-3")!.Loss?.Reason);
-        Blocked("WaitingForReturn", world);
+        Assert.Equal(Reason.NodeLost, Diagnosis.Of(world.View()).Find("orders-3")!.Loss?.Reason);
+        Blocked("FailoverDelay", world);
         Assert.Contains(world.Plan().Blocked, blocked =>
             blocked.Message!.EndsWith("set the clock of the operator's node right", StringComparison.Ordinal)
         );
@@ -106,7 +106,7 @@ public sealed class HealingTests
                 member.LosesItsNode(seconds);
                 member.DeletingFor = TimeSpan.FromSeconds(seconds - 360);
             });
-        Blocked("WaitingForReturn", Silent(seconds: 599));
+        Blocked("FailoverDelay", Silent(seconds: 599));
         Removes(Orders(3), Silent(seconds: 600).Plan());
     }
 
@@ -118,7 +118,7 @@ public sealed class HealingTests
                 .Formed(3)
                 .Spec(spec => spec with { Healing = new HealingSpec { DiskLostAfterSeconds = afterSeconds } })
                 .Member(2, member => member.LosesItsDisk());
-        Blocked("WaitingForReturn", Lost(afterSeconds: 3600));
+        Blocked("FailoverDelay", Lost(afterSeconds: 3600));
         Removes(Orders(2), Lost(afterSeconds: 0).Plan());
     }
 
@@ -130,7 +130,10 @@ public sealed class HealingTests
         );
         var status = new Step.FinishRemoval().Record(removal.Record(new(), World.Now), World.Now.AddMinutes(1));
         var removed = Assert.Single(status.RemovedMembers!);
-        Assert.Equal(("orders-3", "NodeLost", World.Now.AddMinutes(1)), (removed.Name, removed.Reason, removed.Time));
+        Assert.Equal(
+            ("orders-3", Reason.NodeLost, World.Now.AddMinutes(1)),
+            (removed.Name, removed.Reason, removed.Time)
+        );
         Assert.Contains("is silent", removed.Message);
         Assert.Null(status.Operation);
     }
@@ -249,7 +252,7 @@ public sealed class HealingTests
     [Fact]
     public void Healing_can_be_left_to_a_person() =>
         Blocked(
-            "HealingIsManual",
+            "ManualHealing",
             new World()
                 .Formed(3)
                 .Spec(spec => spec with { Healing = new HealingSpec { Mode = HealingSpec.Manual } })
@@ -371,7 +374,7 @@ public sealed class HealingTests
                         TimeSpan.FromSeconds(seconds)
                     );
                 });
-        Blocked("PodStopping", Leaving(seconds: 9));
+        Blocked("PodTerminating", Leaving(seconds: 9));
         Assert.True(Assert.IsType<Step.DeletePod>(Leaving(seconds: 10).Plan().Step).Force);
     }
 
@@ -382,7 +385,7 @@ public sealed class HealingTests
             new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: 500)).View()
         );
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
-        Assert.Equal("NodeLost", status.Members!.Single(member => member.Name == "orders-3").Reason);
+        Assert.Equal(Reason.NodeLost, status.Members!.Single(member => member.Name == "orders-3").Reason);
         Assert.Equal("NodeLost", status.Conditions!.Single(condition => condition.Type == "Ready").Reason);
     }
 
@@ -390,6 +393,6 @@ public sealed class HealingTests
     {
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Contains(plan.Blocked, blocked => blocked.Reason == reason && blocked.Message!.Length > 10);
+        Assert.Contains(plan.Blocked, blocked => $"{blocked.Reason}" == reason && blocked.Message!.Length > 10);
     }
 }

@@ -17,7 +17,7 @@ public sealed class MembershipTests
         var plan = new World().Formed(3).Plan();
         Assert.Null(plan.Step);
         Assert.Empty(plan.Blocked);
-        Assert.Equal(Plan.Steady, plan.Rule);
+        Assert.Equal(RuleId.Steady, plan.Rule);
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class MembershipTests
     [Fact]
     public void Nobody_is_added_while_a_voter_does_not_serve() =>
         Blocked(
-            "VoterNotReady",
+            "MemberNotReady",
             new World().Formed(3).Spec(spec => spec with { Replicas = 5 }).Member(3, member => member.Starting())
         );
 
@@ -100,7 +100,7 @@ public sealed class MembershipTests
 
     [Fact]
     public void A_member_of_unknown_origin_stops_scaling() =>
-        Assert.Equal("ForeignMember", Assert.Single(Foreign().Blocked).Reason);
+        Assert.Equal(Reason.ForeignMember, Assert.Single(Foreign().Blocked).Reason);
 
     /// <summary>Its peer URL and its name were changed; its id tells that it is in the list.</summary>
     [Fact]
@@ -112,7 +112,7 @@ public sealed class MembershipTests
             Diagnosis.Of(view with { Membership = view.Membership with { Members = [.. members] } })
         );
         Assert.Null(plan.Step);
-        Assert.Equal("ForeignMember", Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(Reason.ForeignMember, Assert.Single(plan.Blocked).Reason);
     }
 
     [Fact]
@@ -173,7 +173,8 @@ public sealed class MembershipTests
         Assert.Equal(new Step.DeleteStatefulSet(Orders(3), "set-3"), Left(_ => { }).Plan().Step);
 
     [Fact]
-    public void Its_volume_stays_while_its_pod_does() => Blocked("PodStopping", Left(member => member.HasSet = false));
+    public void Its_volume_stays_while_its_pod_does() =>
+        Blocked("PodTerminating", Left(member => member.HasSet = false));
 
     [Fact]
     public void Its_volume_is_kept_until_those_who_stay_serve_in_its_place()
@@ -407,6 +408,6 @@ public sealed class MembershipTests
     {
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Contains(plan.Blocked, blocked => blocked.Reason == reason && blocked.Message!.Length > 10);
+        Assert.Contains(plan.Blocked, blocked => $"{blocked.Reason}" == reason && blocked.Message!.Length > 10);
     }
 }

@@ -54,7 +54,7 @@ public sealed class RestartTests
     {
         var plan = Outdated(1, 2).Member(3, member => member.WaitsWith("ErrImagePull", "no such image")).Plan();
         Assert.Null(plan.Step);
-        Assert.Equal("MemberNotReady", Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(Reason.MemberNotReady, Assert.Single(plan.Blocked).Reason);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class RestartTests
             })
             .Plan();
         Assert.Null(plan.Step);
-        Assert.Contains(plan.Blocked, blocked => blocked.Reason == "LearnerStarting");
+        Assert.Contains(plan.Blocked, blocked => blocked.Reason == Reason.LearnerStarting);
     }
 
     static readonly Dictionary<string, Action<MemberBuilder>> Sick = new()
@@ -201,7 +201,7 @@ public sealed class RestartTests
             )
             .Plan();
         Assert.Equal(Operations.Add, Assert.IsType<Step.StartOperation>(plan.Step).Kind);
-        Assert.Contains(plan.Blocked, blocked => blocked is { Rule: "Roll", Reason: "QuorumAtRisk" });
+        Assert.Contains(plan.Blocked, blocked => blocked is { Rule: RuleId.Roll, Reason: Reason.QuorumAtRisk });
     }
 
     /// <summary>It runs, and would serve if the others did. A template that has yet to start anywhere is no better than
@@ -235,7 +235,7 @@ public sealed class RestartTests
             .Member(3, member => member.WaitsWith("ErrImagePull", "no such image"))
             .Plan();
         Assert.Equal(new MemberName("orders", 3), Assert.IsType<Step.StartRemoval>(plan.Step).Member);
-        Assert.Equal("MemberNotReady", Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(Reason.MemberNotReady, Assert.Single(plan.Blocked).Reason);
     }
 
     static World Outdated(params int[] members)

@@ -98,7 +98,7 @@ public sealed class RestorationTests
         view.Claims[1].Metadata.DeletionTimestamp = deleted ? World.Now : null;
         var plan = Planner.Decide(Diagnosis.Of(view));
         Assert.Equal(!deleted, plan.Step is Step.BeginRestoration);
-        Assert.Equal(deleted, plan.Blocked.Any(one => one is { Rule: "Restore", Reason: "VolumeDeleting" }));
+        Assert.Equal(deleted, plan.Blocked.Any(one => one is { Rule: RuleId.Restore, Reason: Reason.VolumeDeleting }));
     }
 
     [Theory]
@@ -176,7 +176,7 @@ public sealed class RestorationTests
         Assert.Equal("orders-1", Assert.IsType<Step.DeleteStatefulSet>(Begun().Plan().Step).Member.ToString());
         var stopping = Begun().Member(1, Gone).Member(2, member => member.HasSet = false).Member(3, Gone).Plan();
         Assert.Null(stopping.Step);
-        Assert.Equal("PodStopping", Assert.Single(stopping.Blocked).Reason);
+        Assert.Equal(Reason.PodTerminating, Assert.Single(stopping.Blocked).Reason);
         var stuck = Begun()
             .Member(1, Gone)
             .Member(2, member => (member.HasSet, member.DeletingFor) = (false, TimeSpan.FromSeconds(30)))
@@ -340,7 +340,7 @@ public sealed class RestorationTests
         view.StatefulSets[0].Spec.Template.Spec.InitContainers = [new V1Container { Name = RestoreContainer.Name }];
         var halted = Planner.Decide(Diagnosis.Of(view));
         Assert.Null(halted.Step);
-        Assert.Equal("StatusLost", halted.Blocked[^1].Reason);
+        Assert.Equal(Reason.StatusLost, halted.Blocked[^1].Reason);
         var resumed = Assert.IsType<Step.ResumeRestoration>(world.Approved(Approved()).Plan().Step);
         Assert.Equal((3, "uid-9"), (resumed.Restoration.RetiredThrough, resumed.Restoration.Uid));
     }

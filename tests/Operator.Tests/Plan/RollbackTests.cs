@@ -150,7 +150,7 @@ public sealed class RollbackTests
             Assert.Contains("orders-3 did not serve", condition.Message, StringComparison.Ordinal);
         }
 
-        Assert.Equal("RolledBack", Assert.Single(status.Blocked!).Reason);
+        Assert.Equal(Reason.RolledBack, Assert.Single(status.Blocked!).Reason);
         Assert.Null(world.Plan().Step);
     }
 

@@ -27,7 +27,7 @@ public sealed class RolloutTests
         var diagnosis = Diagnosis.Of(view);
         var plan = Planner.Decide(diagnosis);
         Assert.Null(plan.Step);
-        Assert.Equal(Rollout.Reason, Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(Reason.RolloutThrottled, Assert.Single(plan.Blocked).Reason);
         var ready = StatusReport.Build(diagnosis, plan, error: null).Conditions!.Single(one => one.Type == "Ready");
         Assert.Equal("True", ready.Status);
         Assert.Equal(new Step.TakeDefaultImage(Newer), Planner.Decide(Diagnosis.Of(view with { HasTurn = true })).Step);
@@ -38,7 +38,7 @@ public sealed class RolloutTests
     {
         var world = Served().Member(2, member => member.Starting());
         var plan = Planner.Decide(Diagnosis.Of(world.View() with { DefaultImage = Newer }));
-        Assert.Equal((null, 0), (plan.Step, plan.Blocked.Count(blocked => blocked.Rule == "Roll")));
+        Assert.Equal((null, 0), (plan.Step, plan.Blocked.Count(blocked => blocked.Rule == RuleId.Roll)));
     }
 
     /// <summary>The chart named an image that nobody has, and was corrected. No member would ever be well from
@@ -63,7 +63,7 @@ public sealed class RolloutTests
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.PodImage = "localhost/store:as-the-former-operator-made-it");
         Assert.Equal(
-            Rollout.Reason,
+            Reason.RolloutThrottled,
             Planner.Decide(Diagnosis.Of(world.View() with { HasTurn = false })).Blocked.Single().Reason
         );
         world.Spec(spec => spec with { Server = new ServerSpec { LogLevel = "Warn" } });

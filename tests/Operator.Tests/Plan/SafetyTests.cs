@@ -90,7 +90,7 @@ public sealed class SafetyTests
     [Fact]
     public void Objects_of_an_earlier_cluster_of_this_name_have_to_go_first() =>
         Halted(
-            "NameTaken",
+            "ResourceConflict",
             new World()
                 .Named()
                 .Member(1, member =>
@@ -150,7 +150,7 @@ public sealed class SafetyTests
         };
         var plan = Planner.Decide(Diagnosis.Of(view));
         Assert.Null(plan.Step);
-        Assert.Equal("StorageUnchangeable", Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(Reason.StorageUnchangeable, Assert.Single(plan.Blocked).Reason);
     }
 
     [Fact]
@@ -199,7 +199,7 @@ public sealed class SafetyTests
                 .Plan(),
         };
         Assert.All(plans.SelectMany(plan => plan.Blocked), blocked =>
-            Assert.True(blocked.Message!.Length > 10 && blocked.Rule.Length > 0)
+            Assert.True(blocked.Message!.Length > 10 && blocked.Rule != RuleId.Steady)
         );
     }
 
@@ -207,6 +207,6 @@ public sealed class SafetyTests
     {
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Equal(reason, Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(reason, Assert.Single(plan.Blocked).Reason.ToString());
     }
 }

@@ -347,7 +347,7 @@ public sealed class TemplateTurnTests
         var diagnosis = Diagnosis.Of(Serving(Old, Old, Old).Spec(spec => spec with { Replicas = 2 }).View());
         Assert.All(diagnosis.Members, member => Assert.False(member.Outdated));
         Assert.Equal(
-            ("Unknown", "InvalidSpec"),
+            ("Unknown", Reason.InvalidSpec),
             (MembersUpdatedCondition.Judge(diagnosis).Status, MembersUpdatedCondition.Judge(diagnosis).Reason)
         );
     }

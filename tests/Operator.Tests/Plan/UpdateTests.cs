@@ -9,7 +9,7 @@ public sealed class UpdateTests
 
     [Fact]
     public void The_next_member_waits_until_the_last_has_soaked() =>
-        Blocked("Soaking", Outdated(1, 2).Member(3, member => member.ReadyFor = TimeSpan.FromSeconds(4)));
+        Blocked("WaitingMinReady", Outdated(1, 2).Member(3, member => member.ReadyFor = TimeSpan.FromSeconds(4)));
 
     [Fact]
     public void After_the_soak_the_next_member_follows() =>
@@ -123,6 +123,6 @@ public sealed class UpdateTests
     {
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Contains(plan.Blocked, blocked => blocked.Reason == reason && blocked.Message!.Length > 10);
+        Assert.Contains(plan.Blocked, blocked => $"{blocked.Reason}" == reason && blocked.Message!.Length > 10);
     }
 }

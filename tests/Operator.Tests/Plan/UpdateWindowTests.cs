@@ -23,7 +23,7 @@ public sealed class UpdateWindowTests
 
         Assert.Null(plan.Step);
         var blocked = Assert.Single(plan.Blocked);
-        Assert.Equal(UpdateWindows.Reason, blocked.Reason);
+        Assert.Equal(Reason.OutsideUpdateWindow, blocked.Reason);
         Assert.Contains(next, blocked.Message, StringComparison.Ordinal);
         var diagnosis = Diagnosis.Of(world.View());
         var status = StatusReport.Build(diagnosis, plan, error: null);

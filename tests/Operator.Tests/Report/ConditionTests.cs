@@ -11,13 +11,13 @@ public sealed class ConditionTests
         new()
         {
             // situation,          Degraded, QuorumHealthy, AllMembersReady, IdentityConsistent
-            { "all serve", "False AllVotersServe", "True QuorumServes", "True AllServe", "True OneCluster" },
+            { "all serve", "False MembersReady", "True QuorumServes", "True MembersReady", "True OneCluster" },
             { "one is starting", "True Starting", "True QuorumServes", "False Starting", "True OneCluster" },
             { "two are starting", "True NoQuorum", "False QuorumLost", "False Starting", "True OneCluster" },
-            { "nobody answers", "True Unreachable", "Unknown NoAnswer", "False Unreachable", "Unknown NoAnswer" },
-            { "not formed", "False NotFormed", "False NotFormed", "False NoMembers", "Unknown NoAnswer" },
-            { "a stranger", "False AllVotersServe", "True QuorumServes", "True AllServe", "False ClusterIdConflict" },
-            { "being removed", "False AllVotersServe", "True QuorumServes", "False Leaving", "True OneCluster" },
+            { "nobody answers", "True Unreachable", "Unknown NotObserved", "False Unreachable", "Unknown NotObserved" },
+            { "not formed", "False Bootstrapping", "False Bootstrapping", "False NoMembers", "Unknown NotObserved" },
+            { "a stranger", "False MembersReady", "True QuorumServes", "True MembersReady", "False ClusterIdConflict" },
+            { "being removed", "False MembersReady", "True QuorumServes", "False Leaving", "True OneCluster" },
         };
 
     [Theory]
@@ -49,7 +49,7 @@ public sealed class ConditionTests
             pair => pair.Value with { Errors = ["alarm:CORRUPT"] }
         );
         var diagnosis = Diagnosis.Of(view with { Reports = corrupt });
-        Assert.Equal("Corrupt", ReadyCondition.Judge(diagnosis, Planner.Decide(diagnosis)).Reason);
+        Assert.Equal(Reason.Corrupt, ReadyCondition.Judge(diagnosis, Planner.Decide(diagnosis)).Reason);
     }
 
     /// <summary>Every member tells of all alarms. Whoever deletes the volume of the wrong one may lose the
@@ -134,7 +134,7 @@ public sealed class ConditionTests
             return Report(world);
         }
         Assert.DoesNotContain(Deleted(secondsAgo: -20).Conditions!, one => one.Type == ConditionTypes.QuorumLost);
-        Assert.Equal("True MembersLost", Short(Deleted(secondsAgo: 20), ConditionTypes.QuorumLost));
+        Assert.Equal("True QuorumLost", Short(Deleted(secondsAgo: 20), ConditionTypes.QuorumLost));
     }
 
     [Fact]
@@ -151,13 +151,13 @@ public sealed class ConditionTests
                         new RemovedMemberStatus
                         {
                             Name = "orders-3",
-                            Reason = Loss.NodeLost,
+                            Reason = Reason.NodeLost,
                             Message = "node node-3 is silent",
                         },
                     ],
                 }
             );
-        Assert.Equal("False AllVotersServe", Short(Report(world), "Degraded"));
+        Assert.Equal("False MembersReady", Short(Report(world), "Degraded"));
         world.Status(status =>
             status with
             {

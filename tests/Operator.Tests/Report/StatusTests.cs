@@ -64,7 +64,7 @@ public sealed class StatusTests
         var ready = Of(status, "Ready");
         Assert.Equal(("False", "ImagePullFailed"), (ready.Status, ready.Reason));
         Assert.Contains("localhost/store:dev", ready.Message, StringComparison.Ordinal);
-        Assert.Equal("ImagePullFailed", status.Members!.Single(member => member.Name == "orders-2").Reason);
+        Assert.Equal(Reason.ImagePullFailed, status.Members!.Single(member => member.Name == "orders-2").Reason);
     }
 
     /// <summary>One that was removed ends with 0, as etcd does.</summary>
@@ -83,7 +83,7 @@ public sealed class StatusTests
             Terminated = new V1ContainerStateTerminated { ExitCode = exitCode, Message = lastWords },
         };
         var health = PodHealth.Of(pod, new MemberName("orders", 1));
-        Assert.Equal((MemberState.Failed, "CrashLooping"), (health.State, health.Reason));
+        Assert.Equal((MemberState.Failed, Reason.CrashLooping), (health.State, health.Reason));
         Assert.Contains($"exited with code {exitCode}", health.Message, StringComparison.Ordinal);
         Assert.Contains(lastWords, health.Message, StringComparison.Ordinal);
     }
@@ -142,7 +142,7 @@ public sealed class StatusTests
             },
         };
         var health = PodHealth.Of(pod, new MemberName("orders", 1));
-        Assert.Equal((MemberState.Failed, PodHealth.DiskLost), (health.State, health.Reason));
+        Assert.Equal((MemberState.Failed, Reason.DiskLost), (health.State, health.Reason));
         Assert.Contains("its disk is empty", health.Message, StringComparison.Ordinal);
     }
 
@@ -151,7 +151,7 @@ public sealed class StatusTests
     {
         Health Lost(int minutesYounger) =>
             PodHealth.WithClaim(
-                new Health(MemberState.Failed, PodHealth.DiskLost, "its disk is empty"),
+                new Health(MemberState.Failed, Reason.DiskLost, "its disk is empty"),
                 new V1StatefulSet { Metadata = new V1ObjectMeta { CreationTimestamp = World.Now } },
                 new V1PersistentVolumeClaim
                 {
@@ -184,7 +184,7 @@ public sealed class StatusTests
                     };
                 })
         );
-        Assert.Equal("VolumePending", status.Members!.Single(member => member.Name == "orders-3").Reason);
+        Assert.Equal(Reason.VolumePending, status.Members!.Single(member => member.Name == "orders-3").Reason);
         Assert.Contains("StorageClass", Of(status, "Ready").Message, StringComparison.Ordinal);
     }
 
@@ -268,7 +268,7 @@ public sealed class StatusTests
                 })
         );
         Assert.Equal(
-            ("Starting", "Unschedulable"),
+            ("Starting", Reason.Unschedulable),
             status
                 .Members!.Where(member => member.Name == "orders-3")
                 .Select(member => (member.State, member.Reason))
@@ -300,7 +300,7 @@ public sealed class StatusTests
         );
         Assert.Equal(paused.Message, Assert.Single(status.Blocked!).Message);
         var silent = Of(Report(world.Member(2, member => member.Answers = false)), "Ready");
-        Assert.Equal(("False", "MembersNotReady"), (silent.Status, silent.Reason));
+        Assert.Equal(("False", "MemberNotReady"), (silent.Status, silent.Reason));
     }
 
     [Fact]
@@ -343,7 +343,7 @@ public sealed class StatusTests
     {
         var status = Report(new World().Formed(3).Member(2, member => member.Answers = false));
         Assert.Equal(
-            ("NotReady", "Unreachable"),
+            ("NotReady", Reason.Unreachable),
             status
                 .Members!.Where(member => member.Name == "orders-2")
                 .Select(member => (member.State, member.Reason))
@@ -377,11 +377,11 @@ public sealed class StatusTests
     [Fact]
     public void A_step_that_failed_is_said() =>
         Assert.Equal(
-            "StepFailed",
+            "ObjectRejected",
             StatusReport
                 .Build(
                     Diagnosis.Of(new World().Formed(3).View()),
-                    new Plan(null, Plan.Steady, []),
+                    new Plan(null, RuleId.Steady, []),
                     "Services: 403 Forbidden"
                 )
                 .Conditions!.Single(condition => condition.Type == "Stalled")

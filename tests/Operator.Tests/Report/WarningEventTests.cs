@@ -24,7 +24,7 @@ public sealed class WarningEventTests
     [Fact]
     public void A_refused_pod_is_said() =>
         Says(
-            "PodRefused",
+            "PodRejected",
             "serviceaccount \"nobody\" not found",
             World(member => member.HasPod = false)
                 .WarningEvent(
@@ -37,7 +37,7 @@ public sealed class WarningEventTests
     [Fact]
     public void A_StorageClass_that_does_not_exist_is_said() =>
         Says(
-            "VolumePending",
+            "ProvisioningFailed",
             "storageclass.storage.k8s.io \"fast\" not found",
             World(member =>
                 {
@@ -84,7 +84,7 @@ public sealed class WarningEventTests
     [Fact]
     public void A_complaint_about_an_earlier_pod_of_the_name_does_not_count() =>
         Assert.Equal(
-            "MembersNotReady",
+            "MemberNotReady",
             Condition(
                 World(member => member.Starting())
                     .WarningEvent("pod-of-old", "FailedMount", "secret \"keys\" not found"),

@@ -36,7 +36,7 @@ public sealed class AuthenticationTests
         simulation.Secret("root", "first");
         simulation.Apply(Cluster, Scenario.BackedUp(Scenario.Asking(Scenario.Encrypted(Scenario.Spec(1))), "backups"));
         simulation.RunUntilSettled(Cluster);
-        Assert.Equal("Enabled", Reason(simulation));
+        Assert.Equal("AuthEnabled", Reason(simulation));
         Assert.Contains(OwnLogin.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);
     }
 
@@ -87,7 +87,7 @@ public sealed class AuthenticationTests
             () => simulation.Describe(Cluster)
         );
         simulation.RunUntilSettled(Cluster);
-        Assert.Equal("Enabled", Reason(simulation));
+        Assert.Equal("AuthEnabled", Reason(simulation));
         Assert.Contains("of the Secret root", WorldState.Of(simulation), StringComparison.Ordinal);
     }
 
@@ -101,7 +101,7 @@ public sealed class AuthenticationTests
         users.Users["root"] = new("by hand", Root: true);
         Assert.Null(users.Enable());
         simulation.RunUntil(
-            () => simulation.Cluster(Cluster).Status!.Members![0].Reason == "Refused",
+            () => simulation.Cluster(Cluster).Status!.Members![0].Reason == Core.Reason.AccessDenied,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Cluster)
         );
@@ -140,7 +140,7 @@ public sealed class AuthenticationTests
 
         member.Pretence = null;
         simulation.RunUntilSettled(Cluster);
-        Assert.Equal("Enabled", Reason(simulation));
+        Assert.Equal("AuthEnabled", Reason(simulation));
         Assert.Equal((false, true), (users[OwnLogin.Agents.User].Root, users[OwnLogin.Agents.User].BacksUp));
     }
 

@@ -16,7 +16,7 @@ public sealed class CrashLoopTests
         simulation.RunUntilSettled(Scenario.Cluster);
         simulation.Kubernetes.Crashing.Add(Pod);
         simulation.RunUntil(
-            () => Member(simulation).Reason == "CrashLooping",
+            () => Member(simulation).Reason == Reason.CrashLooping,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Scenario.Cluster)
         );

@@ -51,8 +51,8 @@ public sealed class LostMemberTests
         simulation.Delete("persistentvolumeclaims", "data-orders-2-0");
         simulation.Delete("pods", "orders-2-0");
         simulation.Run(TimeSpan.FromMinutes(5));
-        var waiting = simulation.Cluster(Orders).Status!.Blocked!.Single(blocked => blocked.Rule == "Scale");
-        Assert.Equal("UpdateFailed", waiting.Reason);
+        var waiting = simulation.Cluster(Orders).Status!.Blocked!.Single(blocked => blocked.Rule == RuleId.Scale);
+        Assert.Equal(Reason.UpdateFailed, waiting.Reason);
         Assert.Contains("set spec.update.onFailure: Rollback", waiting.Message, StringComparison.Ordinal);
         simulation.Apply(Orders, bad with { Update = bad.Update with { OnFailure = UpdateSpec.Rollback } });
         RunUntilReplaced(simulation, "orders-6", voters: 5);

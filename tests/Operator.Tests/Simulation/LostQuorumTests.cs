@@ -209,7 +209,7 @@ public sealed class LostQuorumTests
             view.Claims[deleted - 1].Metadata.DeletionTimestamp = World.Now;
         var plan = Planner.Decide(Diagnosis.Of(view));
         Assert.Equal(said is null, plan.Step is Step.BeginRepair);
-        var declined = plan.Blocked.FirstOrDefault(blocked => blocked.Rule == "Repair");
+        var declined = plan.Blocked.FirstOrDefault(blocked => blocked.Rule == RuleId.Repair);
         Assert.Contains(said ?? "", declined?.Message ?? "", StringComparison.Ordinal);
     }
 
@@ -226,7 +226,7 @@ public sealed class LostQuorumTests
             .Member(3, member => member.LosesItsNode(seconds: 600))
             .Plan();
         Assert.IsNotType<Step.BeginRepair>(plan.Step);
-        var declined = Assert.Single(plan.Blocked, blocked => blocked.Rule == "Repair");
+        var declined = Assert.Single(plan.Blocked, blocked => blocked.Rule == RuleId.Repair);
         Assert.Contains("orders-1 has to answer first", declined.Message, StringComparison.Ordinal);
     }
 
@@ -298,7 +298,7 @@ public sealed class LostQuorumTests
                 .Status(status =>
                     status with
                     {
-                        RemovedMembers = [new RemovedMemberStatus { Name = "orders-2", Reason = DataMark.Repaired }],
+                        RemovedMembers = [new RemovedMemberStatus { Name = "orders-2", Reason = Reason.Repaired }],
                     }
                 )
                 .Plan()

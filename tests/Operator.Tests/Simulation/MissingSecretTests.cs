@@ -67,7 +67,7 @@ public sealed class MissingSecretTests
         var status = simulation.Cluster(Scenario.Cluster).Status!;
         var condition = status.Conditions!.Single(one => one.Type == ConditionTypes.CertificatesReady);
         Assert.Contains("corporate cannot be read: it has 40", condition.Message, StringComparison.Ordinal);
-        Assert.Contains(status.Blocked!, blocked => blocked.Reason == "SecretsUnreadable");
+        Assert.Contains(status.Blocked!, blocked => blocked.Reason == Reason.SecretsUnreadable);
         simulation.Secret("corporate", data);
         simulation.RunUntilSettled(Scenario.Cluster);
     }
@@ -99,7 +99,7 @@ public sealed class MissingSecretTests
             var status = simulation.Cluster(Scenario.Cluster).Status!;
             var condition = status.Conditions!.Single(one => one.Type == ConditionTypes.BackupReady);
             return $"{condition.Status} {condition.Reason}: {condition.Message} |"
-                + $" {status.Blocked?.FirstOrDefault(one => one.Rule == "Secrets")?.Message}";
+                + $" {status.Blocked?.FirstOrDefault(one => one.Rule == RuleId.Secrets)?.Message}";
         }
 
         var said = Said();
@@ -117,7 +117,7 @@ public sealed class MissingSecretTests
         simulation.Secret("key", new Dictionary<string, byte[]> { ["key"] = "short"u8.ToArray() });
         Assert.StartsWith("False SecretInvalid: key of Secret key is no encryption key, which is 32 bytes", Said());
         simulation.Secret("key", new Dictionary<string, byte[]> { ["key"] = new byte[32] });
-        Assert.Equal("Unknown Forming: the cluster has not formed yet | ", Said());
+        Assert.Equal("Unknown Bootstrapping: the cluster has not formed yet | ", Said());
     }
 
     [Fact]

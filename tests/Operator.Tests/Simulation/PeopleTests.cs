@@ -412,7 +412,7 @@ public sealed class PeopleTests
         simulation.Kubernetes.MissingImages.Add(Typo);
         simulation.UpgradeOperators(Typo);
         simulation.RunUntil(
-            () => simulation.Cluster(Orders).Status!.Members!.Any(one => one.Reason == PodHealth.ImagePullFailed),
+            () => simulation.Cluster(Orders).Status!.Members!.Any(one => one.Reason == Reason.ImagePullFailed),
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Orders)
         );
@@ -571,7 +571,8 @@ public sealed class PeopleTests
         simulation.Store.Groups[0].Committed += 1_000_000;
         simulation.Apply(Orders, Scenario.Spec(3));
         simulation.RunUntil(
-            () => simulation.Cluster(Orders).Status!.Blocked?.Any(one => one.Reason == "LearnerCatchingUp") == true,
+            () =>
+                simulation.Cluster(Orders).Status!.Blocked?.Any(one => one.Reason == Reason.LearnerCatchingUp) == true,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Orders)
         );

@@ -65,7 +65,7 @@ public sealed class PodTemplateTests
         simulation.Run(TimeSpan.FromMinutes(5));
         Assert.Equal(pods, Pods(simulation));
         var ready = simulation.Cluster(Scenario.Cluster).Status!.Conditions!.Single(one => one.Type == "Ready");
-        Assert.Equal(("False", "PodRefused"), (ready.Status, ready.Reason));
+        Assert.Equal(("False", "PodRejected"), (ready.Status, ready.Reason));
         Assert.Contains("readinessProbe: Required value", ready.Message, StringComparison.Ordinal);
         simulation.Apply(Scenario.Cluster, Sidecar(Empty, Http) with { Replicas = 3 });
         simulation.RunUntilSettled(Scenario.Cluster);

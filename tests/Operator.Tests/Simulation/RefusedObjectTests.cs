@@ -60,8 +60,8 @@ public sealed class RefusedObjectTests
             () => simulation.Describe(Orders)
         );
         simulation.LoseDisk(Orders, member: 2, successor: 4);
-        var release = simulation.Cluster(Orders).Status!.Blocked!.Single(blocked => blocked.Rule == "Release");
-        Assert.Equal(RefusedStep.Refused, release.Reason);
+        var release = simulation.Cluster(Orders).Status!.Blocked!.Single(blocked => blocked.Rule == RuleId.Release);
+        Assert.Equal(Reason.ObjectRejected, release.Reason);
         Assert.Contains("persistentvolumeclaims is forbidden", release.Message, StringComparison.Ordinal);
         simulation.Table.Forbidden.Clear();
         simulation.RunUntilSettled(Orders);
@@ -114,7 +114,7 @@ public sealed class RefusedObjectTests
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Orders)
         );
-        Assert.Contains(simulation.Cluster(Orders).Status!.Blocked!, blocked => blocked.Rule == "Certificates");
+        Assert.Contains(simulation.Cluster(Orders).Status!.Blocked!, blocked => blocked.Rule == RuleId.Certificates);
         simulation.Table.Forbidden.Clear();
         simulation.RunUntilSettled(Orders);
     }
@@ -144,7 +144,7 @@ public sealed class RefusedObjectTests
         simulation.Run(TimeSpan.FromMinutes(2));
         var status = simulation.Cluster(Orders).Status!;
         Assert.Equal(3, status.ReadyReplicas);
-        Assert.Contains("exceeded quota", status.Blocked!.Single(blocked => blocked.Rule == "Restore").Message);
+        Assert.Contains("exceeded quota", status.Blocked!.Single(blocked => blocked.Rule == RuleId.Restore).Message);
         simulation.Table.ClaimsMost = null;
         simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
     }

@@ -42,9 +42,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             simulation.Apply(Cluster, Spec(3, "localhost/store:typo"));
             simulation.RunUntil(
                 () =>
-                    simulation
-                        .Cluster(Cluster)
-                        .Status!.Members!.Any(member => member.Reason == PodHealth.ImagePullFailed),
+                    simulation.Cluster(Cluster).Status!.Members!.Any(member => member.Reason == Reason.ImagePullFailed),
                 TimeSpan.FromMinutes(2),
                 () => simulation.Describe(Cluster)
             );
@@ -72,9 +70,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             simulation.Apply(Cluster, Spec(3, "localhost/store:typo"));
             simulation.RunUntil(
                 () =>
-                    simulation
-                        .Cluster(Cluster)
-                        .Status!.Members!.Any(member => member.Reason == PodHealth.ImagePullFailed),
+                    simulation.Cluster(Cluster).Status!.Members!.Any(member => member.Reason == Reason.ImagePullFailed),
                 TimeSpan.FromMinutes(2),
                 () => simulation.Describe(Cluster)
             );
@@ -373,7 +369,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 () =>
                     simulation
                         .Cluster(Cluster)
-                        .Status?.Conditions?.Any(condition => condition.Reason == PodHealth.RestoreFailed) == true,
+                        .Status?.Conditions?.Any(condition => condition.Reason == "RestoreFailed") == true,
                 TimeSpan.FromMinutes(1),
                 () => simulation.Describe(Cluster)
             );

@@ -217,7 +217,7 @@ sealed class SimulatedOperator : IDisposable
             if (store.UnreadableAt(key) is { } flaw)
             {
                 notice
-                    .WriteAsync<T>(key, StatusNotice.Unreadable, flaw.Why, CancellationToken.None)
+                    .WriteAsync<T>(key, Reason.ObjectUnreadable, flaw.Why, CancellationToken.None)
                     .GetAwaiter()
                     .GetResult();
                 continue;

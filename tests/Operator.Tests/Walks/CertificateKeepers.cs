@@ -132,7 +132,10 @@ sealed class CertificateKeepers(Simulation simulation, Random chance)
                 Changed(CertificateSecret.KeyEntry, Sign(Host).KeyPem)
             ),
             (Wrong("is for other names", "SecretInvalid"), Entries(Sign("*.payments-peers.shop.svc"))),
-            (Wrong("expired yesterday", "Expired"), Entries(authority.Sign([Host], now.AddDays(-20), now.AddDays(-1)))),
+            (
+                Wrong("expired yesterday", "CertificateExpired"),
+                Entries(authority.Sign([Host], now.AddDays(-20), now.AddDays(-1)))
+            ),
             (
                 Wrong("begins tomorrow", "CertificateUntrusted"),
                 Entries(authority.Sign([Host], now.AddDays(1), now.AddDays(3000)))

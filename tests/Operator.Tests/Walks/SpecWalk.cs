@@ -348,8 +348,8 @@ sealed class SpecWalk : IWalk
         simulation
             .Cluster(Scenario.Cluster)
             .Status?.Blocked?.Any(blocked =>
-                blocked.Reason is "Soaking" or "MemberNotReady" or "WaitingForReturn"
-                || (blocked.Reason == "AuthorityOverlap" && spec.Tls?.OverlapSeconds <= OverlapSeconds)
+                blocked.Reason is Reason.WaitingMinReady or Reason.MemberNotReady or Reason.FailoverDelay
+                || (blocked.Reason == Reason.CAOverlap && spec.Tls?.OverlapSeconds <= OverlapSeconds)
             ) == true;
 
     /// <summary>An image that nobody has, and the wish to try again for ever.</summary>
@@ -397,11 +397,11 @@ sealed class SpecWalk : IWalk
         tlsThatWorked = this.spec!["tls"]?.DeepClone();
         if (keepers.Concerns(spec) && IsToldWhatIsWrong(cluster))
             return;
-        if (cluster.Status!.Blocked?.Any(blocked => blocked.Reason == "AuthorityOverlap") == true)
+        if (cluster.Status!.Blocked?.Any(blocked => blocked.Reason == Reason.CAOverlap) == true)
         {
             // Applications were given days to read what is announced.
             Assert.Equal(
-                ("True", "Rotating"),
+                ("True", "CARotating"),
                 (
                     Condition(cluster, ConditionTypes.CertificatesReady).Status,
                     Condition(cluster, ConditionTypes.CertificatesReady).Reason
@@ -439,7 +439,7 @@ sealed class SpecWalk : IWalk
             ready.Status == "True",
             $"a fresh cluster gets ready with this spec, and this one does not: {simulation.Describe(Scenario.Cluster)}"
         );
-        Assert.All(cluster.Status!.Blocked ?? [], blocked => Assert.Equal("StorageUnchangeable", blocked.Reason));
+        Assert.All(cluster.Status!.Blocked ?? [], blocked => Assert.Equal(Reason.StorageUnchangeable, blocked.Reason));
         Assert.Single(simulation.Conduct.Used);
         CrashTests.Same(fresh.State, WorldState.WithoutHistory(simulation), "beside a fresh cluster");
     }

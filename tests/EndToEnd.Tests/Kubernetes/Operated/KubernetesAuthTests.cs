@@ -89,7 +89,8 @@ public sealed class KubernetesAuthTests(KubernetesDemo demo)
             );
             await OperatedCluster.UntilAsync(
                 "end of authentication",
-                status => OperatedCluster.Reason(status, "AuthReady") == "NotWanted" && OperatedCluster.Ready(status),
+                status =>
+                    OperatedCluster.Reason(status, "AuthReady") == "AuthDisabled" && OperatedCluster.Ready(status),
                 Name
             );
             Assert.Contains(
@@ -141,7 +142,7 @@ public sealed class KubernetesAuthTests(KubernetesDemo demo)
             $"{members} members that serve and ask who calls",
             status =>
                 OperatedCluster.Ready(status)
-                && OperatedCluster.Reason(status, "AuthReady") == "Enabled"
+                && OperatedCluster.Reason(status, "AuthReady") == "AuthEnabled"
                 && OperatedCluster.Members(status).Count == members,
             Name
         );

@@ -57,7 +57,7 @@ public sealed class KubernetesBackupTests(KubernetesDemo demo)
             Assert.NotEqual(earlier, last);
             var revision = await RevisionAsync(Name);
             await BackUpNowAsync();
-            await SaysAsync(Denied, "BackupReady", "Denied", "nothing is backed up");
+            await SaysAsync(Denied, "BackupReady", "BackupTargetDenied", "nothing is backed up");
             await MetricsTellAsync();
             await TheAlertFiresAndClearsAsync(bucket);
             await EachMinuteMadeOneAsync();

@@ -32,7 +32,7 @@ public sealed class KubernetesBadInputTests(KubernetesDemo demo, ITestOutputHelp
         ),
         (
             "no-class",
-            "VolumePending",
+            "ProvisioningFailed",
             "\"none\" not found",
             """
             {"storage": {"size": "1Gi", "storageClassName": "none", "retentionPolicy": {"whenDeleted": "Delete"}}}
@@ -52,7 +52,7 @@ public sealed class KubernetesBadInputTests(KubernetesDemo demo, ITestOutputHelp
             "Secret missing, which spec.tls.peer.issuer.provided names, does not exist",
             Signed("missing")
         ),
-        ("tls-expired", "Expired", "the certificate in Secret expired expired at", Signed("expired")),
+        ("tls-expired", "CertificateExpired", "the certificate in Secret expired expired at", Signed("expired")),
         (
             "tls-foreign",
             "CertificateUntrusted",

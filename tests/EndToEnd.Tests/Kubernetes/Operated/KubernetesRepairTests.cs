@@ -98,7 +98,7 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, OperatedCluster c
             await WindowAsync(DateTime.UtcNow.AddMonths(6));
             await OperatedCluster.PatchAsync($$"""{"image": "localhost/store:{{RetaggedImage.Tag}}"}""");
             await OperatedCluster.UntilAsync("update that waits for its window", status =>
-                OperatedCluster.Blocked(status, "OutsideWindow") && OperatedCluster.Ready(status)
+                OperatedCluster.Blocked(status, "OutsideUpdateWindow") && OperatedCluster.Ready(status)
             );
             await cluster.Client.AnsweredAsync();
             Assert.Equal(pods, await PodsAsync("metadata.uid"));

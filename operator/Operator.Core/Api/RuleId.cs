@@ -1,0 +1,55 @@
+using System.Text.Json.Serialization;
+
+namespace Operator.Core;
+
+/// <summary>Identifies a rule of the planner in logs and in status.blocked.</summary>
+[JsonConverter(typeof(LenientEnumConverter<RuleId>))]
+public enum RuleId
+{
+    /// <summary>No rule has anything to do.</summary>
+    Steady,
+    Adopt,
+    AdoptOthers,
+    Authentication,
+    Budget,
+    Certificates,
+    ClaimOwners,
+    Claims,
+    Delete,
+    Expand,
+    Force,
+    Form,
+    Grow,
+    GrowFirst,
+    Heal,
+    Identity,
+    InheritedMetadata,
+    Join,
+    Labels,
+    Leave,
+    Leftover,
+    LeftoverCertificates,
+    MemberServices,
+    Monitoring,
+    Network,
+    Ownership,
+    Pause,
+    Quorum,
+    Release,
+    RemovedElsewhere,
+    Repair,
+    Restore,
+    Retire,
+    RetiredVolumes,
+    Roll,
+    Rollback,
+    Scale,
+    Secrets,
+    Services,
+    Suspend,
+    Templates,
+    Token,
+    UnboundClaims,
+    Unwedge,
+    Validate,
+}
