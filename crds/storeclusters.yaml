@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: d5887bee8f1161ba
+    storecluster.io/schema-hash: "42afb403c639171b"
 spec:
   group: storecluster.io
   names:
@@ -2273,7 +2273,7 @@ spec:
                         description: When it was gone.
                       reason:
                         type: string
-                        description: "Why, in one word: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedElsewhere, Restored or Repaired; Unknown where an earlier operator began it."
+                        description: "Why, in one word: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedElsewhere, Restored or Repaired."
                       message:
                         type: string
                         description: Why, in a sentence.

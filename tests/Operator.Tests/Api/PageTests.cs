@@ -96,13 +96,8 @@ public sealed partial class PageTests
     [Fact]
     public void The_reasons_that_a_page_explains_are_the_operators()
     {
-        var sources = string.Concat(
-            Directory
-                .EnumerateFiles(Repository.At("operator", "Operator.Core"), "*.cs", SearchOption.AllDirectories)
-                .Select(File.ReadAllText)
-        );
         var page = File.ReadAllText(Repository.At("operator", "docs", "trouble.md"));
-        Assert.All(Reason().Matches(page), reason => Assert.Contains($"\"{reason.Groups[1].Value}\"", sources));
+        Assert.All(Reason().Matches(page), reason => Assert.Contains(reason.Groups[1].Value, Enum.GetNames<Reason>()));
     }
 
     [Fact]

@@ -98,7 +98,7 @@ public sealed class ScheduleNewsTests
                 $"403 Forbidden: exceeded quota, {minute} used"
             );
         Assert.Equal(
-            "! BackupNotMade: StoreBackup nightly-202611250200 could not be made: 403 Forbidden: exceeded"
+            "! BackupNotCreated: StoreBackup nightly-202611250200 could not be made: 403 Forbidden: exceeded"
                 + " quota, 0 used",
             Assert.Single(story.News())
         );

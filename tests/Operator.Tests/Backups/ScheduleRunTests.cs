@@ -422,7 +422,7 @@ public sealed class ScheduleRunTests
         simulation.Schedule("hourly", Scenario.Cluster, $"{due.Minute} * * * *", succeeded: 1);
         simulation.Run(TimeSpan.FromMinutes(4));
         var schedule = simulation.Table.Get("storebackupschedules", Simulation.Key("hourly"))!;
-        Assert.Contains("\"NotMade\"", schedule.ToJsonString(), StringComparison.Ordinal);
+        Assert.Contains("\"BackupNotCreated\"", schedule.ToJsonString(), StringComparison.Ordinal);
         simulation.SendEvents();
         Assert.DoesNotContain(simulation.Table.List("events"), sent => (string?)sent["reason"] == "BackupCreated");
         simulation.Delete("storebackups", name);
@@ -446,7 +446,7 @@ public sealed class ScheduleRunTests
             ]!.ToJsonString();
         simulation.RunUntil(() => simulation.Table.List("storebackups").Count == 3, TimeSpan.FromMinutes(16), Said);
         simulation.Run(TimeSpan.FromMinutes(1));
-        Assert.Contains("\"NotDeleted\"", Said(), StringComparison.Ordinal);
+        Assert.Contains("\"BackupNotDeleted\"", Said(), StringComparison.Ordinal);
         Assert.Contains("could not be deleted: 403 Forbidden", Said(), StringComparison.Ordinal);
         var writes = simulation.Writes.Writes.Count;
         simulation.Run(TimeSpan.FromMinutes(1));

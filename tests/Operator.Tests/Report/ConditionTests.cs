@@ -17,7 +17,7 @@ public sealed class ConditionTests
             { "nobody answers", "True Unreachable", "Unknown NotObserved", "False Unreachable", "Unknown NotObserved" },
             { "not formed", "False Bootstrapping", "False Bootstrapping", "False NoMembers", "Unknown NotObserved" },
             { "a stranger", "False MembersReady", "True QuorumServes", "True MembersReady", "False ClusterIdConflict" },
-            { "being removed", "False MembersReady", "True QuorumServes", "False Leaving", "True OneCluster" },
+            { "being removed", "False MembersReady", "True QuorumServes", "False RemovingMember", "True OneCluster" },
         };
 
     [Theory]
