@@ -1,12 +1,18 @@
+using Store.Protocol;
+
 namespace Store.Storage;
 
-/// <summary>The disk holds something that cannot be used, or does not take what must be written. The message says which
-/// file, where, and what to do.</summary>
-public sealed class StorageException : Exception
+/// <summary>The disk holds data that cannot be used, or rejects a write. The message names the file and says what to
+/// do.</summary>
+public sealed class StorageException(ExitCode exitCode, string message, Exception? inner = null)
+    : Exception(message, inner)
 {
     public StorageException(string message)
-        : base(message) { }
+        : this(ExitCode.Failure, message) { }
 
     public StorageException(string message, Exception inner)
-        : base(message, inner) { }
+        : this(StorageFaults.Classify(inner), message, inner) { }
+
+    /// <summary>The code with which a member exits because of this failure.</summary>
+    public ExitCode ExitCode { get; } = exitCode;
 }

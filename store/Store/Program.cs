@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Store;
+using Store.Protocol;
 using Store.Server;
 using Store.Storage;
 
@@ -50,8 +51,7 @@ switch (CommandLine.Parse(args, Environment.GetEnvironmentVariable))
         Console.WriteLine(print.Text);
         return 0;
     case CommandLine.Wrong wrong:
-        Console.Error.WriteLine("store: " + wrong.Message);
-        return wrong.ExitCode;
+        return await StoreProcess.ExitAsync(new(ExitCode.InvalidConfiguration, wrong.Message));
     default:
         throw new System.Diagnostics.UnreachableException();
 }

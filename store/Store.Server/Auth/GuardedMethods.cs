@@ -75,6 +75,7 @@ sealed class GuardedMethods(AccessControl access, ServerOptions options)
         AddFixed(RequiredAccess.Open, "Auth/Authenticate", "Auth/AuthStatus");
         // A time to live is looked at when the lease is granted, after who asks.
         AddFixed(RequiredAccess.GrantLease, "Lease/LeaseGrant");
+        AddFixed(RequiredAccess.Compact, "KV/Compact");
         AddFixed(RequiredAccess.Authenticated, "Maintenance/Status", "Cluster/MemberList");
         // These come to the door with each step they take (WaitingLine).
         foreach (

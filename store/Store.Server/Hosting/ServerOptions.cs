@@ -32,6 +32,9 @@ public sealed record ServerOptions
     public TlsOptions ClientTls { get; init; } = new() { FlagPrefix = "" };
     public TlsOptions PeerTls { get; init; } = new() { FlagPrefix = "peer-" };
 
+    /// <summary>Null without --require-auth.</summary>
+    public AuthRequirement? AuthRequirement { get; init; }
+
     /// <summary>See <see cref="UnprotectedPeers"/>.</summary>
     public bool AllowsOpenPeers { get; init; }
 

@@ -31,41 +31,36 @@ public static class StoreProcess
             return await RunAsync(options, lines);
         }
         catch (Exception exception)
-            when (exception is FlagException or BootException or StorageException or StateFormatException)
+            when (exception
+                    is FlagException
+                        or BootException
+                        or StorageException
+                        or StateFormatException
+                        or IOException
+                        or UnauthorizedAccessException
+            )
         {
-            return await EndAsync(exception.Message, (exception as BootException)?.ExitCode ?? 1);
+            return await ExitAsync(new(NodeEnd.CodeOf(exception), exception.Message));
         }
     }
 
-    static async Task<int> EndAsync(string message, int exitCode)
+    /// <summary>Reports why the process exits.</summary>
+    /// <returns>The exit code.</returns>
+    public static async Task<int> ExitAsync(NodeEnd end)
     {
+        // Kubernetes copies this file into the pod's status, where the operator shows it to users.
+        const string terminationLog = "/dev/termination-log";
         try
         {
-            await Console.Error.WriteLineAsync("store: " + message);
-        }
-        catch (IOException)
-        {
-            // Nobody can read it. The exit code still tells how it ended.
-        }
-        if (exitCode == 0)
-            await TellKubernetesAsync(message);
-        return exitCode;
-    }
-
-    /// <summary>It keeps the end of the log of a container that has failed. From one that has not it takes only what
-    /// stands in this file, and the operator's status tells it on.</summary>
-    static async Task TellKubernetesAsync(string message)
-    {
-        const string file = "/dev/termination-log";
-        try
-        {
-            if (File.Exists(file))
-                await File.WriteAllTextAsync(file, message);
+            await Console.Error.WriteLineAsync("store: " + end.Message);
+            if (File.Exists(terminationLog))
+                await File.WriteAllTextAsync(terminationLog, end.Message.Split('\n')[0]);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The log has it.
+            // The exit code still reports the cause.
         }
+        return (int)end.ExitCode;
     }
 
     static async Task<int> RunAsync(ServerOptions options, LogLines lines)
@@ -120,7 +115,7 @@ public static class StoreProcess
             await compacting.CancelAsync();
             await compactor;
             if (end is not null)
-                return await EndAsync(end.Message, end.ExitCode);
+                return await ExitAsync(end);
 
             Log.Closing(
                 logger,

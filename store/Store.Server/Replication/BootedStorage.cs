@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Protocol;
 using Store.Raft;
 using Store.State;
 using Store.Storage;
@@ -156,7 +157,7 @@ sealed record BootedStorage(
                         + " directory, and add the member anew to bring it back"
                 )
                 {
-                    ExitCode = 0,
+                    ExitCode = ExitCode.Success,
                 };
             var content = storage.Content;
             if (data.Identity is null)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
+using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
@@ -83,5 +84,5 @@ public static class InitialMembership
 /// <summary>This member cannot start; the message is one line that says what is wrong and what to do.</summary>
 public sealed class BootException(string message) : Exception(message)
 {
-    public int ExitCode { get; init; } = 1;
+    public ExitCode ExitCode { get; init; } = ExitCode.Failure;
 }

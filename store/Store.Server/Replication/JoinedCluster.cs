@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
+using Store.Protocol;
 using Store.Raft;
 using Store.State;
 
@@ -58,12 +59,14 @@ static class JoinedCluster
             );
     }
 
-    /// <summary>The operator looks for "its disk is empty".</summary>
     static BootException DiskLost(ServerOptions options, string why, string then) =>
         new(
             $"{why}, but its disk is empty ({options.DataDirectory}): bring its data back, or, if it is lost,"
                 + $" remove the member (etcdctl member remove), add it anew {then}"
-        );
+        )
+        {
+            ExitCode = ExitCode.DataMissing,
+        };
 
     static List<string> Others(ServerOptions options) =>
         [

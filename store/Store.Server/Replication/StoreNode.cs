@@ -1,14 +1,11 @@
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
 using Store.Storage;
 
 namespace Store.Server;
-
-/// <summary>Why a member ended by itself.</summary>
-/// <param name="Message">One line that says what happened and what to do.</param>
-public sealed record NodeEnd(int ExitCode, string Message);
 
 /// <summary>
 /// One member without its client side: data directory, log, state, consensus and peers, started and stopped together.
@@ -341,7 +338,7 @@ public sealed class StoreNode : IAsyncDisposable
     /// <summary>No error, as in etcd: whoever starts again what fails is to let it rest.</summary>
     static NodeEnd Removal =>
         new(
-            0,
+            ExitCode.Success,
             "the member has been permanently removed from the cluster; its data directory is of no further"
                 + " use: remove it, and add the member anew to bring it back"
         );
@@ -352,7 +349,7 @@ public sealed class StoreNode : IAsyncDisposable
         if (stopping.IsCancellationRequested)
             return;
         var isClear = exception is StorageException or InvariantException or BootException;
-        End(new(1, isClear ? exception.Message : exception.ToString()));
+        End(new(NodeEnd.CodeOf(exception), isClear ? exception.Message : exception.ToString()));
     }
 
     void End(NodeEnd end)

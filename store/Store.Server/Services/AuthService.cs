@@ -16,6 +16,7 @@ sealed class AuthService(
     ITokens tokens,
     PasswordHashing passwords,
     UnprotectedPeers peers,
+    bool isRequired,
     ILogger logger
 )
 {
@@ -62,7 +63,9 @@ sealed class AuthService(
             : ProposeAsync<AuthEnableResponse>(new() { AuthEnable = request }, caller, r => r.Header);
 
     ValueTask<Answer> DisableAsync(AuthDisableRequest request, Caller caller) =>
-        ProposeAsync<AuthDisableResponse>(new() { AuthDisable = request }, caller, r => r.Header);
+        isRequired
+            ? new(Answer.Refuse($"authentication cannot be disabled: this member runs with --{AuthRequirement.Flag}"))
+            : ProposeAsync<AuthDisableResponse>(new() { AuthDisable = request }, caller, r => r.Header);
 
     async ValueTask<Answer> StatusAsync(AuthStatusRequest request, Caller caller) =>
         await ReadAsync(caller, view => Answer.Of(

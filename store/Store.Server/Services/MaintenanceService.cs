@@ -64,6 +64,7 @@ sealed class MaintenanceService(
         }
         foreach (var alarm in view.Cluster.Alarms)
             response.Errors.Add(TextOf(alarm));
+        response.Alarms.AddRange(view.Cluster.Alarms);
         return new(Answer.Of(response));
     }
 

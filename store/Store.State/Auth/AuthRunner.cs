@@ -31,7 +31,10 @@ sealed class AuthRunner(AuthTable auth, LeaseTable leases)
         var header = Responses.Header(revision);
         (error, response) = command.OperationCase switch
         {
-            Kind.AuthEnable => (auth.Enable(), (IMessage)new AuthEnableResponse { Header = header }),
+            Kind.AuthEnable => (
+                auth.Enable(command.AuthEnable.IfAuthRevision),
+                (IMessage)new AuthEnableResponse { Header = header }
+            ),
             Kind.AuthDisable => (Disable(), new AuthDisableResponse { Header = header }),
             Kind.TokenGrant => (
                 CheckGrant(command.TokenGrant),

@@ -36,9 +36,13 @@ sealed class AuthTable(AppliedBatch batch)
         );
     }
 
-    /// <summary>RootUserNotExist, RootRoleNotExist. The revision stays, as in etcd.</summary>
-    public StoreError Enable()
+    /// <summary>RootUserNotExist, RootRoleNotExist, AuthRevisionOld. The revision stays, as in etcd.</summary>
+    /// <param name="ifRevision">Unless 0, the revision at which the caller has verified users and roles. Until
+    /// authentication is on, any client can change them.</param>
+    public StoreError Enable(ulong ifRevision)
     {
+        if (ifRevision != 0 && ifRevision != View.Revision)
+            return StoreError.AuthRevisionOld;
         if (View.Enabled)
             return StoreError.None;
         if (!View.Users.TryGetValue(AuthView.Root, out var root))
@@ -89,13 +93,13 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>UserNotFound, RoleNotFound. The role root need not have been made. A role that the user has already
-    /// changes nothing.</summary>
+    /// <summary>UserNotFound, RoleNotFound. The roles root and store:readwrite need not exist. Granting a role
+    /// again changes nothing.</summary>
     public StoreError GrantRole(string name, string role)
     {
         if (!View.Users.TryGetValue(name, out var user))
             return StoreError.UserNotFound;
-        if (role != AuthView.Root && !View.Roles.ContainsKey(role))
+        if (role is not (AuthView.Root or AuthView.ReadWrite) && !View.Roles.ContainsKey(role))
             return StoreError.RoleNotFound;
         if (!user.Roles.Contains(role))
             Advance(Put(View, user with { Roles = [.. user.Roles.Append(role).Order(AuthView.NameOrder)] }));

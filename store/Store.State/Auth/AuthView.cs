@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text;
+using Google.Protobuf;
 
 namespace Store.State;
 
@@ -26,6 +27,18 @@ public sealed record AuthView(
     /// role "backup" may exist already, and its users must not gain anything.
     /// </summary>
     public const string Backup = "store:backup";
+
+    /// <summary>
+    /// A built-in role that may read and write every key, and compact. kube-apiserver needs exactly that, and etcd has
+    /// no way to grant compaction short of the role root.
+    /// </summary>
+    public const string ReadWrite = "store:readwrite";
+
+    static readonly RangePermission EveryKey = new(
+        Protocol.Authpb.Permission.Types.Type.Readwrite,
+        ByteString.CopyFrom(0),
+        ByteString.CopyFrom(0)
+    );
 
     public static readonly AuthView Initial = new(
         false,
@@ -102,6 +115,8 @@ public sealed record AuthView(
         var permissions = user
             .Roles.SelectMany(name => Roles.TryGetValue(name, out var role) ? role.Permissions : [])
             .ToList();
+        if (user.Roles.Contains(ReadWrite))
+            permissions.Add(EveryKey);
         return new(
             KeyRanges.Of(permissions.Where(each => each.Reads)),
             KeyRanges.Of(permissions.Where(each => each.Writes))

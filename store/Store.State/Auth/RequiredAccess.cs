@@ -21,6 +21,9 @@ public enum AccessKind
     /// <summary>A user with the role <see cref="AuthView.Backup"/>, or root.</summary>
     BackUp,
 
+    /// <summary>A user with the role <see cref="AuthView.ReadWrite"/>, or root.</summary>
+    Compact,
+
     /// <summary>The user of that name, or root.</summary>
     ReadUser,
 
@@ -51,6 +54,7 @@ public sealed record RequiredAccess(AccessKind Kind)
     public static readonly RequiredAccess Authenticated = new(AccessKind.Authenticated);
     public static readonly RequiredAccess Administrative = new(AccessKind.Administrative);
     public static readonly RequiredAccess BackUp = new(AccessKind.BackUp);
+    public static readonly RequiredAccess Compact = new(AccessKind.Compact);
     public static readonly RequiredAccess ReadAnyKey = new(AccessKind.ReadAnyKey);
     public static readonly RequiredAccess GrantLease = new(AccessKind.Authenticated) { WritesLeases = true };
     public static readonly RequiredAccess ReadEveryLease = new(AccessKind.Keys) { EveryLease = true };
@@ -119,7 +123,8 @@ public sealed record RequiredAccess(AccessKind Kind)
             Case.Restore => Of(command.Restore),
             Case.LeaseRevoke when command.Username.Length > 0 => WriteLease(new(command.LeaseRevoke.ID)),
             Case.LeaseGrant when command.Username.Length > 0 => Authenticated,
-            Case.Compaction or Case.Alarm or Case.Downgrade when command.Username.Length > 0 => Administrative,
+            Case.Compaction when command.Username.Length > 0 => Compact,
+            Case.Alarm or Case.Downgrade when command.Username.Length > 0 => Administrative,
             Case.AuthEnable
             or Case.AuthDisable
             or Case.UserAdd

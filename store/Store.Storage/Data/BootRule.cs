@@ -1,3 +1,4 @@
+using Store.Protocol;
 using Store.Raft;
 
 namespace Store.Storage;
@@ -85,6 +86,7 @@ public static class BootRule
 
     static StorageException Refused(string what) =>
         new(
+            ExitCode.DataCorrupt,
             $"log and state of this member do not fit: {what}; remove the member from its cluster, empty its"
                 + " data directory and add it again, or restore a backup"
         );

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Store.Protocol;
 using Store.State;
 
 namespace Store.Storage;
@@ -31,12 +32,13 @@ static class CheckedText
     /// <summary>The lines by name; null when there is no such file.</summary>
     internal static CheckedLines? Read(string path)
     {
-        if (!File.Exists(path))
+        if (!Disk.Exists(path))
             return null;
         var text = Disk.Try(path, "cannot be read", () => File.ReadAllText(path));
         var end = text.LastIndexOf(CrcName, StringComparison.Ordinal);
         if (end < 0 || text[end..] != $"{CrcName} {Crc(text[..end])}\n")
             throw new StorageException(
+                ExitCode.DataCorrupt,
                 $"{path}: offset {Math.Max(end, 0)}: the file is damaged (CRC); restore it from a copy, or"
                     + " replace this member"
             );
@@ -78,6 +80,7 @@ sealed class CheckedLines(string path, IReadOnlyList<(string Name, string Value)
     {
         if (Number("format") is var format && format != known)
             throw new StorageException(
+                ExitCode.DataIncompatible,
                 $"{path}: format {format}, this program knows only {known}; start the version of the program"
                     + " that wrote it"
             );

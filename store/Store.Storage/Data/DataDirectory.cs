@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Win32.SafeHandles;
+using Store.Protocol;
 using Store.Raft;
 
 namespace Store.Storage;
@@ -103,6 +104,7 @@ public sealed class DataDirectory : IDisposable
         var member = MemberOf(path);
         if (File.Exists(System.IO.Path.Combine(member, "snap", "db")))
             throw new StorageException(
+                ExitCode.DataIncompatible,
                 $"{path}: this is a data directory of etcd; give another --data-dir, and move the data with a snapshot"
             );
         if (!Directory.Exists(member))
@@ -112,6 +114,7 @@ public sealed class DataDirectory : IDisposable
             .FirstOrDefault(entry => !MemberFiles.Contains(System.IO.Path.GetFileName(entry)));
         if (foreign is not null)
             throw new StorageException(
+                ExitCode.DataIncompatible,
                 $"{foreign}: this does not belong into a data directory; move it away, or give another --data-dir"
             );
     }
@@ -160,10 +163,10 @@ public sealed class DataDirectory : IDisposable
                 e
             );
         }
-        catch (IOException e)
-            when (File.Exists(file) && e.Message.Contains("another process", StringComparison.Ordinal))
+        catch (IOException e) when (e.HResult == LibC.WouldBlock)
         {
             throw new StorageException(
+                ExitCode.DataLocked,
                 $"{path}: another process uses this data directory; stop it, or give another --data-dir",
                 e
             );
@@ -212,6 +215,7 @@ public sealed class DataDirectory : IDisposable
                 && (content.Entries.Count > 0 || content.HardState != default || content.Start.Index != LogIndex.Zero)
             )
                 throw new StorageException(
+                    ExitCode.DataCorrupt,
                     $"{IdentityFile}: the file is missing, although the member has begun; restore it from a"
                         + " copy, or replace this member"
                 );
@@ -241,21 +245,26 @@ public sealed class DataDirectory : IDisposable
             return;
         if (owner != identity)
             throw new StorageException(
+                ExitCode.DataIncompatible,
                 $"{Path}: the data belongs to {owner}, this is {identity}; give the data directory of this"
                     + " member, or an empty one"
             );
         if (HoldsLog(WalFolder))
             return;
-        throw new StorageException(
-            HoldsLog(DefaultWalFolder)
-                ? $"{WalFolder}: the log is not here but in {DefaultWalFolder}; take --wal-dir away, or move the"
+        throw HoldsLog(DefaultWalFolder)
+            ? new StorageException(
+                ExitCode.InvalidConfiguration,
+                $"{WalFolder}: the log is not here but in {DefaultWalFolder}; take --wal-dir away, or move the"
                     + $" log: mkdir -p {WalFolder} && mv {DefaultWalFolder}/*.wal {WalFolder}/"
-                : $"{WalFolder}: the log is missing, although the member has begun; give the --wal-dir of its"
+            )
+            : new StorageException(
+                ExitCode.DataCorrupt,
+                $"{WalFolder}: the log is missing, although the member has begun; give the --wal-dir of its"
                     + " first start, restore it from a copy, or replace this member"
-        );
+            );
     }
 
-    static bool HoldsLog(string folder) => Directory.Exists(folder) && Segment.List(folder).Count > 0;
+    static bool HoldsLog(string folder) => Disk.Exists(folder) && Segment.List(folder).Count > 0;
 
     /// <summary>The member has begun: what its log promises counts from now on. Called once for a fresh directory, when
     /// the initial config is in the log.</summary>

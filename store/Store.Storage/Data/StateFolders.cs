@@ -1,4 +1,5 @@
 using System.Globalization;
+using Store.Protocol;
 using Store.Raft;
 
 namespace Store.Storage;
@@ -49,6 +50,7 @@ sealed class StateFolders
             var engines = Directory.GetDirectories(folder, EnginePrefix + "*");
             if (engines.Length > 0)
                 throw new StorageException(
+                    ExitCode.DataCorrupt,
                     $"{CurrentFileOf(folder)}: the file is missing, although there is state beside it; restore"
                         + " it, or replace this member"
                 );

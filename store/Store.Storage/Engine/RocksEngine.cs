@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Store.Protocol;
 using Store.State;
 
 namespace Store.Storage;
@@ -225,20 +226,18 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     }
 
     static StorageException Failed(string path, string what, RocksException e) =>
-        new($"{path}: {what}: {e.Message.TrimEnd()}; {Advice(e.Message)}", e);
+        new($"{path}: {what}: {e.Message.TrimEnd()}; {Advice(StorageFaults.Classify(e))}", e);
 
-    static string Advice(string message) =>
-        message switch
+    static string Advice(ExitCode code) =>
+        code switch
         {
-            _ when message.Contains("No space left", StringComparison.Ordinal) =>
-                "free space on the disk and start the member again",
-            _ when message.Contains("lock hold", StringComparison.Ordinal)
-                    || message.Contains("While lock file", StringComparison.Ordinal) =>
-                "another process uses this data directory; stop it first",
-            _ when message.Contains("Column families not opened", StringComparison.Ordinal) =>
-                "start the version of the program that wrote it",
-            _ => "if the disk is well, the state is damaged: remove the member from its cluster, empty its data"
+            ExitCode.DiskFull => "free space on the disk and start the member again",
+            ExitCode.PermissionDenied => "give the files to the user that runs this member",
+            ExitCode.DataLocked => "another process uses this data directory; stop it first",
+            ExitCode.DataIncompatible => "start the version of the program that wrote it",
+            ExitCode.DataCorrupt => "the state is damaged: remove the member from its cluster, empty its data"
                 + " directory and add it again, or restore a backup",
+            _ => "check the disk and the kernel log, then start the member again",
         };
 
     /// <summary>Closes, and deletes the folder, once the last running read has ended: for a state that was

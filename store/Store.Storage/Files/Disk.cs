@@ -128,6 +128,21 @@ static class Disk
         return true;
     }
 
+    /// <summary>Unlike <see cref="Path.Exists"/>, this throws when the path cannot be examined: a denied or failed
+    /// lookup must not be mistaken for lost data.</summary>
+    internal static bool Exists(string path) => Try(path, "cannot be examined", () =>
+        {
+            try
+            {
+                _ = File.GetAttributes(path);
+                return true;
+            }
+            catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+            {
+                return false;
+            }
+        });
+
     /// <summary>Creates a folder that only its owner may enter, as etcd does.</summary>
     internal static void CreateFolder(string folder)
     {
@@ -140,6 +155,9 @@ static class Disk
 
     internal const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    static StorageException Failed(string path, string what) =>
-        new($"{path}: {what}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
+    static StorageException Failed(string path, string what)
+    {
+        var errno = Marshal.GetLastPInvokeError();
+        return new(StorageFaults.OfErrno(errno), $"{path}: {what}: {Marshal.GetPInvokeErrorMessage(errno)}");
+    }
 }

@@ -10,6 +10,8 @@ static partial class LibC
 
     internal const int Interrupted = 4;
 
+    internal const int WouldBlock = 11;
+
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     internal static partial int DataSync(SafeHandle file);
 

@@ -1,3 +1,4 @@
+using Store.Protocol;
 using Store.Raft;
 
 namespace Store.Storage;
@@ -44,6 +45,7 @@ sealed record SnapshotManifest(SnapshotMetadata Metadata, IReadOnlyList<Snapshot
             var file = new FileInfo(Path.Combine(folder, part.Name));
             if (!file.Exists || file.Length != part.SizeBytes)
                 throw new StorageException(
+                    ExitCode.DataCorrupt,
                     $"{file.FullName}: the received snapshot is not whole any more; remove this member from"
                         + " its cluster, empty its data directory and add it again"
                 );

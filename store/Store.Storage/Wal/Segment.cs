@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
+using Store.Protocol;
 using Store.Raft;
 using Store.State;
 
@@ -58,6 +59,7 @@ readonly record struct SegmentHeader(
         if (version != FormatVersion && intact)
         {
             throw new StorageException(
+                ExitCode.DataIncompatible,
                 $"{path}: offset 8: the log has format version {version}, this program knows only"
                     + $" {FormatVersion}; start the version of the program that wrote it"
             );
@@ -82,6 +84,7 @@ static class WalDamage
 {
     internal static StorageException At(string path, long offset, string what) =>
         new(
+            ExitCode.DataCorrupt,
             $"{path}: offset {offset}: {what}; this member's log cannot be trusted: remove the member from its"
                 + " cluster, empty its data directory and add it again, or restore a backup"
         );
@@ -137,6 +140,7 @@ sealed class Segment : IDisposable
                 || !ulong.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var number)
             )
                 throw new StorageException(
+                    ExitCode.DataIncompatible,
                     $"{path}: this file does not belong to the write-ahead log; move it out of the folder"
                 );
             found.Add((number, path));

@@ -1,3 +1,4 @@
+using Store.Protocol;
 using Store.Raft;
 
 namespace Store.Storage;
@@ -104,6 +105,7 @@ sealed class WalRecovery
             if (identity != default && header.Identity != identity)
             {
                 throw new StorageException(
+                    ExitCode.DataIncompatible,
                     $"{path}: offset 48: the log belongs to member {header.Identity.MemberId:x} of cluster"
                         + $" {header.Identity.ClusterId:x}, "
                         + $"this is member {identity.MemberId:x} of cluster {identity.ClusterId:x}; use the data"
@@ -252,6 +254,7 @@ sealed class WalRecovery
                 break;
             default:
                 throw new StorageException(
+                    ExitCode.DataIncompatible,
                     $"{image.Path}: offset {offset}: unknown item {(int)kind}; start the version of the"
                         + " program that wrote it"
                 );

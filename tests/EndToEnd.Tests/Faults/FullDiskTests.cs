@@ -90,7 +90,7 @@ public sealed class FullDiskTests
     static async Task EndsWithOneLineAsync(MemberProcess member)
     {
         await member.WaitForExitAsync(TimeSpan.FromSeconds(20));
-        Assert.NotEqual(0, member.ExitCode);
+        Assert.Equal((int)Store.Protocol.ExitCode.DiskFull, member.ExitCode);
         var words = Assert.Single(member.Log().Split('\n'), line =>
             line.StartsWith("store: ", StringComparison.Ordinal)
         );

@@ -40,7 +40,7 @@ public sealed class NextFormatTests
         cluster[2].Program = Binaries.Store;
         cluster[2].Start();
         await cluster[2].WaitForExitAsync(TimeSpan.FromSeconds(30));
-        Assert.NotEqual(0, cluster[2].ExitCode);
+        Assert.Equal((int)Store.Protocol.ExitCode.DataIncompatible, cluster[2].ExitCode);
         Assert.Contains(
             "the state on disk has format 2 but this version reads formats up to 1: start the version that"
                 + " wrote it, or a newer one",

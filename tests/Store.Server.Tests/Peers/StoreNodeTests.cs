@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
@@ -177,7 +178,7 @@ public sealed class StoreNodeTests
         );
         Assert.Equal(StoreError.None, (await RemoveAsync(cluster[leader], cluster[follower])).Error);
         var end = await cluster[follower].Ended.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
-        Assert.Equal(0, end.ExitCode);
+        Assert.Equal(ExitCode.Success, end.ExitCode);
         Assert.StartsWith(
             "the member has been permanently removed from the cluster",
             end.Message,
@@ -185,7 +186,7 @@ public sealed class StoreNodeTests
         );
         await cluster.StopAsync(follower);
         var again = await Assert.ThrowsAsync<BootException>(() => cluster.StartAsync(follower));
-        Assert.Equal(0, again.ExitCode);
+        Assert.Equal(ExitCode.Success, again.ExitCode);
     }
 
     [Theory]
@@ -202,7 +203,10 @@ public sealed class StoreNodeTests
         var removed = await RemoveAsync(cluster[askedItself ? leader : other], cluster[leader]);
         // Who is removed may be gone before it can answer.
         Assert.True(removed.Error is StoreError.None or StoreError.Stopped || askedItself);
-        Assert.Equal(0, (await cluster[leader].Ended.WaitAsync(TimeSpan.FromSeconds(30), Cancellation)).ExitCode);
+        Assert.Equal(
+            ExitCode.Success,
+            (await cluster[leader].Ended.WaitAsync(TimeSpan.FromSeconds(30), Cancellation)).ExitCode
+        );
         await cluster.StopAsync(leader);
         Assert.Equal(StoreError.None, (await PutAsync(cluster[other], "k", "v")).Error);
         Assert.Single(cluster[other].Loop.Status.Config.Voters);
@@ -310,7 +314,6 @@ public sealed class StoreNodeTests
         Assert.False(PeerUrls.AreSame([byHost], [byHost.Replace("http", "https", StringComparison.Ordinal)]));
     }
 
-    /// <summary>The words "its disk is empty" are what the operator knows this end by.</summary>
     [Fact]
     public async Task A_member_that_is_to_join_itself_alone_has_lost_its_disk()
     {
@@ -318,6 +321,7 @@ public sealed class StoreNodeTests
         var lost = await Assert.ThrowsAsync<BootException>(() =>
             cluster.StartAsync(0, cluster.Options(0, [0]) with { InitialClusterState = InitialClusterState.Existing })
         );
+        Assert.Equal(ExitCode.DataMissing, lost.ExitCode);
         Assert.Contains("its disk is empty", lost.Message, StringComparison.Ordinal);
         Assert.Contains("etcdctl member remove", lost.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', lost.Message);
@@ -380,7 +384,7 @@ public sealed class StoreNodeTests
         async Task EndsAsync()
         {
             var end = await cluster[emptied].Ended.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
-            Assert.Equal(1, end.ExitCode);
+            Assert.Equal(ExitCode.DataMissing, end.ExitCode);
             Assert.Contains(
                 "has already been bootstrapped, but its disk is empty",
                 end.Message,

@@ -197,7 +197,7 @@ public sealed class ListeningTests : IDisposable
             null,
             Token
         );
-        Assert.Equal(1, code);
+        Assert.Equal(11, code);
         Assert.Contains(
             "the log is missing, although the member has begun; give the --wal-dir of its first start",
             error,

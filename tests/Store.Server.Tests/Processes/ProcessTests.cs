@@ -29,7 +29,7 @@ public class ProcessTests
             null,
             Token
         );
-        Assert.Equal(1, code);
+        Assert.Equal(2, code);
         Assert.Equal(
             $"store: listen tcp 127.0.0.1:{port}: bind: address already in use; stop the process that holds it"
                 + " or change --listen-client-urls\n",

@@ -207,7 +207,7 @@ public sealed class TlsRotationTests : IDisposable
                 null,
                 Token
             );
-            Assert.Equal(1, code);
+            Assert.Equal(2, code);
             return error;
         }
     }

@@ -72,8 +72,7 @@ public abstract record CommandLine
     public sealed record Print(string Text) : CommandLine;
 
     /// <summary>One line for standard error.</summary>
-    /// <param name="ExitCode">As etcd's: 2 for flags that cannot be read, 1 for what makes no sense.</param>
-    public sealed record Wrong(string Message, int ExitCode = 1) : CommandLine;
+    public sealed record Wrong(string Message) : CommandLine;
 
     public static CommandLine Parse(IReadOnlyList<string> arguments, Func<string, string?> environment)
     {
@@ -92,7 +91,7 @@ public abstract record CommandLine
         }
         catch (FlagException exception)
         {
-            return new Wrong(exception.Message, exception.IsUnreadable ? 2 : 1);
+            return new Wrong(exception.Message);
         }
     }
 

@@ -60,7 +60,7 @@ static class FeatureGates
             ? $"; did you mean {nearest}?"
             : "";
 
-    static FlagException Unreadable(string message) => new($"--{Flag}: {message}") { IsUnreadable = true };
+    static FlagException Unreadable(string message) => new($"--{Flag}: {message}");
 
     public static ImmutableArray<FeatureGate> All(FlagValues flags)
     {

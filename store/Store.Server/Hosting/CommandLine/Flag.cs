@@ -27,8 +27,4 @@ sealed record Flag(string Name, FlagKind Kind, string Default, string Help, stri
 }
 
 /// <summary>A flag value that cannot be used; the message is the one line to print.</summary>
-public sealed class FlagException(string message) : Exception(message)
-{
-    /// <summary>The flag is unknown or has no value of its kind. Other values are refused once all are read.</summary>
-    public bool IsUnreadable { get; init; }
-}
+public sealed class FlagException(string message) : Exception(message);

@@ -224,6 +224,16 @@ static class FlagTable
             "simple",
             "Kind of authentication tokens: simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m."
         ),
+        Boolean(
+            AuthRequirement.Flag,
+            "false",
+            "Ours: reject clients until authentication is enabled, and reject requests to disable it."
+        ),
+        Text(
+            AuthRequirement.PasswordFlag,
+            "",
+            "Ours: with --require-auth, serve calls with this value in their gRPC metadata, to create the first users."
+        ),
         Number("bcrypt-cost", "10", "Cost of password hashes (bcrypt), 4 to 31."),
         Number("auth-token-ttl", "300", "Seconds that a simple token lives without being used."),
         Text("audit-log-path", "", "Ours: file of the audit log, or '-' for standard output; none when empty."),

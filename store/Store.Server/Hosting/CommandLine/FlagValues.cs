@@ -138,7 +138,7 @@ sealed class FlagValues
                 value = "true";
             if (value is null && ++i < arguments.Count)
                 value = arguments[i];
-            Set(flag, value ?? throw Unreadable($"--{name} needs a value"), "--" + name);
+            Set(flag, value ?? throw new FlagException($"--{name} needs a value"), "--" + name);
         }
     }
 
@@ -153,7 +153,7 @@ sealed class FlagValues
             _ => (true, ""),
         };
         if (!valid)
-            throw Unreadable($"invalid value \"{value}\" for {source}: expected {form}");
+            throw new FlagException($"invalid value \"{value}\" for {source}: expected {form}");
         if (flag.NewName is not { } name)
         {
             // As in etcd each of these adds to the ones before; of others the last counts.
@@ -170,10 +170,8 @@ sealed class FlagValues
         }
     }
 
-    static FlagException Unreadable(string message) => new(message) { IsUnreadable = true };
-
     static FlagException Unknown(string name) =>
-        Unreadable(
+        new FlagException(
             FlagTable.Nearest(name) is { } nearest
                 ? $"unknown flag --{name}; did you mean --{nearest}?"
                 : $"unknown flag --{name}; see --help"

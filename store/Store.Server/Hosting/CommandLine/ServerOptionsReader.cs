@@ -64,6 +64,9 @@ static class ServerOptionsReader
             ListenMetricsUrls = ListenUrls(flags, "listen-metrics-urls", clientTls, "metrics"),
             ClientTls = clientTls,
             PeerTls = peerTls,
+            AuthRequirement = flags.Boolean(AuthRequirement.Flag)
+                ? new(flags.Text(AuthRequirement.PasswordFlag))
+                : null,
             AllowsOpenPeers = flags.Boolean(UnprotectedPeers.Flag),
             PeerNamespace = flags.Text(MovedPeers.Flag),
             PeerLocalAddress = NetworkFlags.LocalAddress(flags, advertised),

@@ -267,7 +267,10 @@ sealed class ClientServer : IAsyncDisposable
             running,
             new(options.Warnings, TimeProvider.System, logger),
             logger
-        );
+        )
+        {
+            AuthRequirement = options.AuthRequirement,
+        };
         var health = new HealthChecks(member.Loop, options.RequestTimeout, logger);
 
         application.Use(ConnectedClient.BeginAsync);
@@ -337,6 +340,7 @@ sealed class ClientServer : IAsyncDisposable
             services.GetRequiredService<ITokens>(),
             new(options.BcryptCost, TimeProvider.System),
             new(options, member.Loop),
+            isRequired: options.AuthRequirement is not null,
             logger
         );
         var methods = PlainMethods(services, options, member).Concat(auth.Methods).Select(guarded.Guard);

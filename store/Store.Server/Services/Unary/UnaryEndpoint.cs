@@ -47,12 +47,20 @@ sealed class UnaryEndpoint(
         StringComparer.Ordinal
     );
 
+    /// <summary>Enforced here because every call passes through: unary, streaming, and from the JSON gateway.</summary>
+    public AuthRequirement? AuthRequirement { get; init; }
+
     /// <summary>The middleware: answers the calls it knows and passes everything else on.</summary>
     public Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         var request = http.Request;
         if (!IsGrpc(request))
             return next(http);
+        if (AuthRequirement is { } required && !loop.View.Auth.Enabled && required.Rejection(http) is { } rejection)
+        {
+            Refuse(http, rejection);
+            return Task.CompletedTask;
+        }
         if (!methods.TryGetValue(request.Path.Value!, out var method))
             return StreamRequests.ServeAsync(http, next, isOpen: !loop.View.Auth.Enabled, messageBytesMax, sharing);
         return method.WaitsForOthers ? ServeWaitingAsync(http, method) : ServeAsync(http, method);
