@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "42afb403c639171b"
+    storecluster.io/schema-hash: ba9ce1763d3980af
 spec:
   group: storecluster.io
   names:
@@ -1705,6 +1705,9 @@ spec:
                             message: write it like payments
                         maxLength: 63
                       description: "Labels, such as team: payments. Those of the operator's own cannot be overridden."
+                      x-kubernetes-validations:
+                        - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
+                          message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
                       maxProperties: 64
                     annotations:
                       type: object
@@ -1712,6 +1715,9 @@ spec:
                         type: string
                         maxLength: 4096
                       description: "Annotations, such as example.com/owner: payments."
+                      x-kubernetes-validations:
+                        - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
+                          message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
                       maxProperties: 64
                   description: "Labels and annotations of every object that the operator makes for this cluster, also of pods, which are restarted for it one by one. What an object says itself comes first. For pods alone there is podTemplate.metadata: the members' are the only ones."
                 podTemplate:
@@ -1729,58 +1735,28 @@ spec:
                               - rule: "self.matches('^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')"
                                 message: write it like payments
                             maxLength: 63
-                          description: "More labels of the pods, such as team: payments. Labels of the operator's own cannot be overridden."
+                          description: "Additional labels of the pods, such as team: payments. The operator's own labels cannot be set."
+                          x-kubernetes-validations:
+                            - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
+                              message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
                           maxProperties: 64
                         annotations:
                           type: object
                           additionalProperties:
                             type: string
                             maxLength: 4096
-                          description: "More annotations of the pods, such as example.com/owner: payments."
+                          description: "Additional annotations of the pods, such as example.com/owner: payments."
+                          x-kubernetes-validations:
+                            - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
+                              message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
                           maxProperties: 64
                       description: Labels and annotations of the pods.
                     spec:
                       type: object
                       properties:
-                        nodeSelector:
-                          type: object
-                          additionalProperties:
-                            type: string
-                            pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
-                            x-kubernetes-validations:
-                              - rule: "self.matches('^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')"
-                                message: write it like payments
-                            maxLength: 63
-                          description: "Labels that a member's node must have, such as disk: ssd."
-                          maxProperties: 64
-                        tolerations:
-                          type: array
-                          items:
-                            type: object
-                            properties:
-                              effect:
-                                type: string
-                                description: NoSchedule, PreferNoSchedule or NoExecute; all of them when absent.
-                                maxLength: 4096
-                              key:
-                                type: string
-                                description: The label's or taint's key, such as disk.
-                                maxLength: 4096
-                              operator:
-                                type: string
-                                description: How key and value are compared, such as Exists, Equal or In.
-                                maxLength: 4096
-                              tolerationSeconds:
-                                type: integer
-                                format: int64
-                                description: How long NoExecute is tolerated; for ever when absent.
-                              value:
-                                type: string
-                                description: The taint's value.
-                                maxLength: 4096
-                          description: "Taints that members tolerate, such as key: dedicated and operator: Exists."
-                          x-kubernetes-list-type: atomic
-                          maxItems: 64
+                        activeDeadlineSeconds:
+                          type: integer
+                          format: int64
                         affinity:
                           type: object
                           properties:
@@ -1802,26 +1778,12 @@ spec:
                                               properties:
                                                 key:
                                                   type: string
-                                                  description: The label's or taint's key, such as disk.
-                                                  maxLength: 4096
                                                 operator:
                                                   type: string
-                                                  description: How key and value are compared, such as Exists, Equal or In.
-                                                  maxLength: 4096
                                                 values:
                                                   type: array
                                                   items:
                                                     type: string
-                                                    maxLength: 4096
-                                                  x-kubernetes-list-type: atomic
-                                                  description: The label's values, such as ssd.
-                                                  maxItems: 64
-                                              required:
-                                                - key
-                                                - operator
-                                            x-kubernetes-list-type: atomic
-                                            description: What the nodes' labels have to be; all of them have to fit.
-                                            maxItems: 64
                                           matchFields:
                                             type: array
                                             items:
@@ -1829,37 +1791,17 @@ spec:
                                               properties:
                                                 key:
                                                   type: string
-                                                  description: The label's or taint's key, such as disk.
-                                                  maxLength: 4096
                                                 operator:
                                                   type: string
-                                                  description: How key and value are compared, such as Exists, Equal or In.
-                                                  maxLength: 4096
                                                 values:
                                                   type: array
                                                   items:
                                                     type: string
-                                                    maxLength: 4096
-                                                  x-kubernetes-list-type: atomic
-                                                  description: The label's values, such as ssd.
-                                                  maxItems: 64
-                                              required:
-                                                - key
-                                                - operator
-                                            x-kubernetes-list-type: atomic
-                                            description: What the nodes' fields have to be, such as metadata.name.
-                                            maxItems: 64
-                                        description: Which nodes are wanted.
                                       weight:
                                         type: integer
                                         format: int32
-                                        description: "1 to 100: how much it counts."
                                     required:
-                                      - preference
                                       - weight
-                                  x-kubernetes-list-type: atomic
-                                  description: "Which nodes are wanted, such as weight: 100 and a preference for a label."
-                                  maxItems: 64
                                 requiredDuringSchedulingIgnoredDuringExecution:
                                   type: object
                                   properties:
@@ -1875,26 +1817,12 @@ spec:
                                               properties:
                                                 key:
                                                   type: string
-                                                  description: The label's or taint's key, such as disk.
-                                                  maxLength: 4096
                                                 operator:
                                                   type: string
-                                                  description: How key and value are compared, such as Exists, Equal or In.
-                                                  maxLength: 4096
                                                 values:
                                                   type: array
                                                   items:
                                                     type: string
-                                                    maxLength: 4096
-                                                  x-kubernetes-list-type: atomic
-                                                  description: The label's values, such as ssd.
-                                                  maxItems: 64
-                                              required:
-                                                - key
-                                                - operator
-                                            x-kubernetes-list-type: atomic
-                                            description: What the nodes' labels have to be; all of them have to fit.
-                                            maxItems: 64
                                           matchFields:
                                             type: array
                                             items:
@@ -1902,121 +1830,890 @@ spec:
                                               properties:
                                                 key:
                                                   type: string
-                                                  description: The label's or taint's key, such as disk.
-                                                  maxLength: 4096
                                                 operator:
                                                   type: string
-                                                  description: How key and value are compared, such as Exists, Equal or In.
-                                                  maxLength: 4096
                                                 values:
                                                   type: array
                                                   items:
                                                     type: string
-                                                    maxLength: 4096
-                                                  x-kubernetes-list-type: atomic
-                                                  description: The label's values, such as ssd.
-                                                  maxItems: 64
-                                              required:
-                                                - key
-                                                - operator
-                                            x-kubernetes-list-type: atomic
-                                            description: What the nodes' fields have to be, such as metadata.name.
-                                            maxItems: 64
-                                      x-kubernetes-list-type: atomic
-                                      description: "One of them has to fit, such as matchExpressions with key: disk, operator: In and values: [ssd]."
-                                      maxItems: 64
-                                  required:
-                                    - nodeSelectorTerms
-                                  description: Which nodes are needed.
-                              description: As in a pod.
-                          description: Which nodes members want or need. How they keep apart from one another is spec.spread.
-                        priorityClassName:
-                          type: string
-                          description: PriorityClass of the members' pods, such as databases.
-                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                              message: write it like databases
-                          maxLength: 253
-                        schedulerName:
-                          type: string
-                          description: "Scheduler of the members' pods; Kubernetes' own when absent. Example: volcano."
-                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                              message: write it like volcano
-                          maxLength: 253
-                        serviceAccountName:
-                          type: string
-                          description: "ServiceAccount of the pods. Its token is not mounted. Example: payments."
-                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                              message: write it like payments
-                          maxLength: 253
-                        imagePullSecrets:
+                            podAffinity:
+                              type: object
+                              properties:
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      podAffinityTerm:
+                                        type: object
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            properties:
+                                              matchExpressions:
+                                                type: array
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      type: array
+                                                      items:
+                                                        type: string
+                                              matchLabels:
+                                                type: object
+                                                additionalProperties:
+                                                  type: string
+                                          matchLabelKeys:
+                                            type: array
+                                            items:
+                                              type: string
+                                          mismatchLabelKeys:
+                                            type: array
+                                            items:
+                                              type: string
+                                          namespaceSelector:
+                                            type: object
+                                            properties:
+                                              matchExpressions:
+                                                type: array
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      type: array
+                                                      items:
+                                                        type: string
+                                              matchLabels:
+                                                type: object
+                                                additionalProperties:
+                                                  type: string
+                                          namespaces:
+                                            type: array
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                    required:
+                                      - weight
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      matchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      mismatchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      namespaceSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      namespaces:
+                                        type: array
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                            podAntiAffinity:
+                              type: object
+                              properties:
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      podAffinityTerm:
+                                        type: object
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            properties:
+                                              matchExpressions:
+                                                type: array
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      type: array
+                                                      items:
+                                                        type: string
+                                              matchLabels:
+                                                type: object
+                                                additionalProperties:
+                                                  type: string
+                                          matchLabelKeys:
+                                            type: array
+                                            items:
+                                              type: string
+                                          mismatchLabelKeys:
+                                            type: array
+                                            items:
+                                              type: string
+                                          namespaceSelector:
+                                            type: object
+                                            properties:
+                                              matchExpressions:
+                                                type: array
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      type: array
+                                                      items:
+                                                        type: string
+                                              matchLabels:
+                                                type: object
+                                                additionalProperties:
+                                                  type: string
+                                          namespaces:
+                                            type: array
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                    required:
+                                      - weight
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      matchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      mismatchLabelKeys:
+                                        type: array
+                                        items:
+                                          type: string
+                                      namespaceSelector:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                operator:
+                                                  type: string
+                                                values:
+                                                  type: array
+                                                  items:
+                                                    type: string
+                                          matchLabels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      namespaces:
+                                        type: array
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                        automountServiceAccountToken:
+                          type: boolean
+                        containers:
                           type: array
                           items:
                             type: object
                             properties:
+                              args:
+                                type: array
+                                items:
+                                  type: string
+                              command:
+                                type: array
+                                items:
+                                  type: string
+                              env:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      maxLength: 512
+                                    value:
+                                      type: string
+                                    valueFrom:
+                                      type: object
+                                      properties:
+                                        configMapKeyRef:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            name:
+                                              type: string
+                                            optional:
+                                              type: boolean
+                                        fieldRef:
+                                          type: object
+                                          properties:
+                                            apiVersion:
+                                              type: string
+                                            fieldPath:
+                                              type: string
+                                        fileKeyRef:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            optional:
+                                              type: boolean
+                                            path:
+                                              type: string
+                                            volumeName:
+                                              type: string
+                                        resourceFieldRef:
+                                          type: object
+                                          properties:
+                                            containerName:
+                                              type: string
+                                            divisor:
+                                              x-kubernetes-preserve-unknown-fields: true
+                                              pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                            resource:
+                                              type: string
+                                        secretKeyRef:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            name:
+                                              type: string
+                                            optional:
+                                              type: boolean
+                                  required:
+                                    - name
+                                maxItems: 256
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                              envFrom:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    configMapRef:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                        optional:
+                                          type: boolean
+                                    prefix:
+                                      type: string
+                                    secretRef:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                        optional:
+                                          type: boolean
+                              image:
+                                type: string
+                              imagePullPolicy:
+                                type: string
+                              lifecycle:
+                                type: object
+                                properties:
+                                  postStart:
+                                    type: object
+                                    properties:
+                                      exec:
+                                        type: object
+                                        properties:
+                                          command:
+                                            type: array
+                                            items:
+                                              type: string
+                                      httpGet:
+                                        type: object
+                                        properties:
+                                          host:
+                                            type: string
+                                          httpHeaders:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                name:
+                                                  type: string
+                                                value:
+                                                  type: string
+                                          path:
+                                            type: string
+                                          port:
+                                            x-kubernetes-int-or-string: true
+                                          protocol:
+                                            type: string
+                                          scheme:
+                                            type: string
+                                      sleep:
+                                        type: object
+                                        properties:
+                                          seconds:
+                                            type: integer
+                                            format: int64
+                                        required:
+                                          - seconds
+                                      tcpSocket:
+                                        type: object
+                                        properties:
+                                          host:
+                                            type: string
+                                          port:
+                                            x-kubernetes-int-or-string: true
+                                  preStop:
+                                    type: object
+                                    properties:
+                                      exec:
+                                        type: object
+                                        properties:
+                                          command:
+                                            type: array
+                                            items:
+                                              type: string
+                                      httpGet:
+                                        type: object
+                                        properties:
+                                          host:
+                                            type: string
+                                          httpHeaders:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                name:
+                                                  type: string
+                                                value:
+                                                  type: string
+                                          path:
+                                            type: string
+                                          port:
+                                            x-kubernetes-int-or-string: true
+                                          protocol:
+                                            type: string
+                                          scheme:
+                                            type: string
+                                      sleep:
+                                        type: object
+                                        properties:
+                                          seconds:
+                                            type: integer
+                                            format: int64
+                                        required:
+                                          - seconds
+                                      tcpSocket:
+                                        type: object
+                                        properties:
+                                          host:
+                                            type: string
+                                          port:
+                                            x-kubernetes-int-or-string: true
+                                  stopSignal:
+                                    type: string
+                              livenessProbe:
+                                type: object
+                                properties:
+                                  exec:
+                                    type: object
+                                    properties:
+                                      command:
+                                        type: array
+                                        items:
+                                          type: string
+                                  failureThreshold:
+                                    type: integer
+                                    format: int32
+                                  grpc:
+                                    type: object
+                                    properties:
+                                      mode:
+                                        type: string
+                                      port:
+                                        type: integer
+                                        format: int32
+                                      service:
+                                        type: string
+                                    required:
+                                      - port
+                                  httpGet:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      httpHeaders:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            name:
+                                              type: string
+                                            value:
+                                              type: string
+                                      path:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                      protocol:
+                                        type: string
+                                      scheme:
+                                        type: string
+                                  initialDelaySeconds:
+                                    type: integer
+                                    format: int32
+                                  periodSeconds:
+                                    type: integer
+                                    format: int32
+                                  successThreshold:
+                                    type: integer
+                                    format: int32
+                                  tcpSocket:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                  terminationGracePeriodSeconds:
+                                    type: integer
+                                    format: int64
+                                  timeoutSeconds:
+                                    type: integer
+                                    format: int32
                               name:
                                 type: string
-                                description: "Name of an object in the same namespace. Example: payments."
-                                pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                x-kubernetes-validations:
-                                  - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                    message: write it like payments
-                                maxLength: 253
+                                maxLength: 512
+                              ports:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    containerPort:
+                                      type: integer
+                                      format: int32
+                                    hostIP:
+                                      type: string
+                                    hostPort:
+                                      type: integer
+                                      format: int32
+                                    name:
+                                      type: string
+                                    protocol:
+                                      type: string
+                                  required:
+                                    - containerPort
+                                maxItems: 64
+                              readinessProbe:
+                                type: object
+                                properties:
+                                  exec:
+                                    type: object
+                                    properties:
+                                      command:
+                                        type: array
+                                        items:
+                                          type: string
+                                  failureThreshold:
+                                    type: integer
+                                    format: int32
+                                  grpc:
+                                    type: object
+                                    properties:
+                                      mode:
+                                        type: string
+                                      port:
+                                        type: integer
+                                        format: int32
+                                      service:
+                                        type: string
+                                    required:
+                                      - port
+                                  httpGet:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      httpHeaders:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            name:
+                                              type: string
+                                            value:
+                                              type: string
+                                      path:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                      protocol:
+                                        type: string
+                                      scheme:
+                                        type: string
+                                  initialDelaySeconds:
+                                    type: integer
+                                    format: int32
+                                  periodSeconds:
+                                    type: integer
+                                    format: int32
+                                  successThreshold:
+                                    type: integer
+                                    format: int32
+                                  tcpSocket:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                  terminationGracePeriodSeconds:
+                                    type: integer
+                                    format: int64
+                                  timeoutSeconds:
+                                    type: integer
+                                    format: int32
+                              resizePolicy:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    resourceName:
+                                      type: string
+                                    restartPolicy:
+                                      type: string
+                              resources:
+                                type: object
+                                properties:
+                                  claims:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                        request:
+                                          type: string
+                                  limits:
+                                    type: object
+                                    additionalProperties:
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                  requests:
+                                    type: object
+                                    additionalProperties:
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                              restartPolicy:
+                                type: string
+                              restartPolicyRules:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    action:
+                                      type: string
+                                    exitCodes:
+                                      type: object
+                                      properties:
+                                        operator:
+                                          type: string
+                                        values:
+                                          type: array
+                                          items:
+                                            type: integer
+                                            format: int32
+                              securityContext:
+                                type: object
+                                properties:
+                                  allowPrivilegeEscalation:
+                                    type: boolean
+                                  appArmorProfile:
+                                    type: object
+                                    properties:
+                                      localhostProfile:
+                                        type: string
+                                      type:
+                                        type: string
+                                  capabilities:
+                                    type: object
+                                    properties:
+                                      add:
+                                        type: array
+                                        items:
+                                          type: string
+                                      drop:
+                                        type: array
+                                        items:
+                                          type: string
+                                  privileged:
+                                    type: boolean
+                                  procMount:
+                                    type: string
+                                  readOnlyRootFilesystem:
+                                    type: boolean
+                                  runAsGroup:
+                                    type: integer
+                                    format: int64
+                                  runAsNonRoot:
+                                    type: boolean
+                                  runAsUser:
+                                    type: integer
+                                    format: int64
+                                  seLinuxOptions:
+                                    type: object
+                                    properties:
+                                      level:
+                                        type: string
+                                      role:
+                                        type: string
+                                      type:
+                                        type: string
+                                      user:
+                                        type: string
+                                  seccompProfile:
+                                    type: object
+                                    properties:
+                                      localhostProfile:
+                                        type: string
+                                      type:
+                                        type: string
+                                  windowsOptions:
+                                    type: object
+                                    properties:
+                                      gmsaCredentialSpec:
+                                        type: string
+                                      gmsaCredentialSpecName:
+                                        type: string
+                                      hostProcess:
+                                        type: boolean
+                                      runAsUserName:
+                                        type: string
+                              startupProbe:
+                                type: object
+                                properties:
+                                  exec:
+                                    type: object
+                                    properties:
+                                      command:
+                                        type: array
+                                        items:
+                                          type: string
+                                  failureThreshold:
+                                    type: integer
+                                    format: int32
+                                  grpc:
+                                    type: object
+                                    properties:
+                                      mode:
+                                        type: string
+                                      port:
+                                        type: integer
+                                        format: int32
+                                      service:
+                                        type: string
+                                    required:
+                                      - port
+                                  httpGet:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      httpHeaders:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            name:
+                                              type: string
+                                            value:
+                                              type: string
+                                      path:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                      protocol:
+                                        type: string
+                                      scheme:
+                                        type: string
+                                  initialDelaySeconds:
+                                    type: integer
+                                    format: int32
+                                  periodSeconds:
+                                    type: integer
+                                    format: int32
+                                  successThreshold:
+                                    type: integer
+                                    format: int32
+                                  tcpSocket:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                  terminationGracePeriodSeconds:
+                                    type: integer
+                                    format: int64
+                                  timeoutSeconds:
+                                    type: integer
+                                    format: int32
+                              stdin:
+                                type: boolean
+                              stdinOnce:
+                                type: boolean
+                              terminationMessagePath:
+                                type: string
+                              terminationMessagePolicy:
+                                type: string
+                              tty:
+                                type: boolean
+                              volumeDevices:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    devicePath:
+                                      type: string
+                                    name:
+                                      type: string
+                              volumeMounts:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    bindMountOptions:
+                                      type: array
+                                      items:
+                                        type: string
+                                    mountPath:
+                                      type: string
+                                      maxLength: 512
+                                    mountPropagation:
+                                      type: string
+                                    name:
+                                      type: string
+                                    readOnly:
+                                      type: boolean
+                                    recursiveReadOnly:
+                                      type: string
+                                    subPath:
+                                      type: string
+                                    subPathExpr:
+                                      type: string
+                                  required:
+                                    - mountPath
+                                maxItems: 64
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - mountPath
+                              workingDir:
+                                type: string
+                            x-kubernetes-validations:
+                              - rule: "(!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate'])) == has(self.image)"
+                                message: an added container needs an image; store, backup-agent, restore and migrate take theirs from spec.image
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.command) || has(self.args))"
+                                message: the operator sets command and args of this container; pass flags to the store in spec.server.extraArgs
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.restartPolicy) || has(self.terminationMessagePolicy))"
+                                message: the operator depends on restartPolicy and terminationMessagePolicy of this container; remove them
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.ports) || self.ports.all(p, !(p.containerPort in [2379, 2380, 2381, 2385, 2386]) || !(has(p.name) || has(p.protocol) && p.protocol != 'TCP'))"
+                                message: Services and probes refer to the operator's ports by name; remove name and protocol from such a port
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.volumeMounts) || self.volumeMounts.all(m, !['/app/', '/data/', '/etc/store/'].exists(path, (m.mountPath + '/').startsWith(path)))"
+                                message: /app, /data and /etc/store hold the store's program, data and credentials; choose another mountPath
+                              - rule: "self.name != 'store' || !has(self.env) || self.env.all(e, !e.name.startsWith('ETCD_') && !e.name.startsWith('STORE_'))"
+                                message: "ETCD_* and STORE_* variables could contradict the operator's flags; use spec.server.extraArgs"
                             required:
                               - name
-                          description: "Secrets, in the same namespace, for pulling images, such as name: registry."
+                          maxItems: 32
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - name
-                          maxItems: 64
-                        terminationGracePeriodSeconds:
-                          type: integer
-                          format: int32
-                          description: Time for a member to stop; 60 when absent.
-                          minimum: 1
-                          maximum: 3600
-                        securityContext:
-                          type: object
-                          properties:
-                            runAsUser:
-                              type: integer
-                              format: int64
-                              description: User id, such as 1000680000; Kubernetes' choice when absent.
-                              minimum: 1
-                              maximum: 4294967294
-                            runAsGroup:
-                              type: integer
-                              format: int64
-                              description: Group id, such as 1000680000; Kubernetes' choice when absent.
-                              minimum: 1
-                              maximum: 4294967294
-                            fsGroup:
-                              type: integer
-                              format: int64
-                              description: Group that owns the volumes, such as 1000680000; Kubernetes' choice when absent.
-                              minimum: 1
-                              maximum: 4294967294
-                          description: "Users and groups that the pods run as. When it is there, those of the operator (1654) are not set: with {} Kubernetes chooses them, as OpenShift does. Never root, and always with the runtime's seccomp profile."
-                        runtimeClassName:
-                          type: string
-                          description: RuntimeClass of the pods, such as gvisor.
-                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                              message: write it like gvisor
-                          maxLength: 253
-                        dnsPolicy:
-                          type: string
-                          description: "Where the pods look names up; Kubernetes' ClusterFirst when absent. With None it is dnsConfig alone. One of: ClusterFirst, Default, None."
-                          enum:
-                            - ClusterFirst
-                            - Default
-                            - None
                         dnsConfig:
                           type: object
                           properties:
@@ -2024,18 +2721,6 @@ spec:
                               type: array
                               items:
                                 type: string
-                                maxLength: 4096
-                              description: Addresses of more name servers, such as 10.0.0.10.
-                              x-kubernetes-list-type: atomic
-                              maxItems: 64
-                            searches:
-                              type: array
-                              items:
-                                type: string
-                                maxLength: 4096
-                              description: More domains that short names are looked up in, such as corp.example.
-                              x-kubernetes-list-type: atomic
-                              maxItems: 64
                             options:
                               type: array
                               items:
@@ -2043,81 +2728,1613 @@ spec:
                                 properties:
                                   name:
                                     type: string
-                                    description: Its name, such as ndots.
-                                    pattern: "^[a-z][a-z0-9-]*$"
-                                    x-kubernetes-validations:
-                                      - rule: "self.matches('^[a-z][a-z0-9-]*$')"
-                                        message: write it like ndots
-                                    maxLength: 63
                                   value:
                                     type: string
-                                    description: "Its value, such as \"2\"; absent where it has none."
-                                    pattern: "^[0-9A-Za-z.-]*$"
-                                    x-kubernetes-validations:
-                                      - rule: "self.matches('^[0-9A-Za-z.-]*$')"
-                                        message: write it like 2
-                                    maxLength: 63
-                                required:
-                                  - name
-                              description: "Options of the resolver, such as name: ndots and value: \"2\"."
-                              x-kubernetes-list-type: map
-                              x-kubernetes-list-map-keys:
-                                - name
-                              maxItems: 64
-                          description: More of how the pods look names up. Members have to find one another by the names of Services.
-                        volumes:
+                            searches:
+                              type: array
+                              items:
+                                type: string
+                        dnsPolicy:
+                          type: string
+                        enableServiceLinks:
+                          type: boolean
+                        evictionResponders:
                           type: array
                           items:
                             type: object
-                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               name:
                                 type: string
-                                description: Its name.
-                                maxLength: 4096
+                              priority:
+                                type: integer
+                                format: int32
                             required:
-                              - name
-                          description: "More volumes, as in a pod, such as name: scratch and emptyDir: {}. data, tmp, switch-over, etcd-credentials and names that begin with tls-, backup- or restore- are taken."
-                          x-kubernetes-list-type: map
-                          x-kubernetes-list-map-keys:
-                            - name
-                          maxItems: 64
+                              - priority
+                        hostAliases:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              hostnames:
+                                type: array
+                                items:
+                                  type: string
+                              ip:
+                                type: string
+                        hostIPC:
+                          type: boolean
+                        hostNetwork:
+                          type: boolean
+                        hostPID:
+                          type: boolean
+                        hostUsers:
+                          type: boolean
+                        hostname:
+                          type: string
+                        hostnameOverride:
+                          type: string
+                        imagePullSecrets:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
                         initContainers:
                           type: array
                           items:
                             type: object
-                            x-kubernetes-preserve-unknown-fields: true
                             properties:
+                              args:
+                                type: array
+                                items:
+                                  type: string
+                              command:
+                                type: array
+                                items:
+                                  type: string
+                              env:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      maxLength: 512
+                                    value:
+                                      type: string
+                                    valueFrom:
+                                      type: object
+                                      properties:
+                                        configMapKeyRef:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            name:
+                                              type: string
+                                            optional:
+                                              type: boolean
+                                        fieldRef:
+                                          type: object
+                                          properties:
+                                            apiVersion:
+                                              type: string
+                                            fieldPath:
+                                              type: string
+                                        fileKeyRef:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            optional:
+                                              type: boolean
+                                            path:
+                                              type: string
+                                            volumeName:
+                                              type: string
+                                        resourceFieldRef:
+                                          type: object
+                                          properties:
+                                            containerName:
+                                              type: string
+                                            divisor:
+                                              x-kubernetes-preserve-unknown-fields: true
+                                              pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                            resource:
+                                              type: string
+                                        secretKeyRef:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                            name:
+                                              type: string
+                                            optional:
+                                              type: boolean
+                                  required:
+                                    - name
+                                maxItems: 256
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                              envFrom:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    configMapRef:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                        optional:
+                                          type: boolean
+                                    prefix:
+                                      type: string
+                                    secretRef:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                        optional:
+                                          type: boolean
+                              image:
+                                type: string
+                              imagePullPolicy:
+                                type: string
+                              lifecycle:
+                                type: object
+                                properties:
+                                  postStart:
+                                    type: object
+                                    properties:
+                                      exec:
+                                        type: object
+                                        properties:
+                                          command:
+                                            type: array
+                                            items:
+                                              type: string
+                                      httpGet:
+                                        type: object
+                                        properties:
+                                          host:
+                                            type: string
+                                          httpHeaders:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                name:
+                                                  type: string
+                                                value:
+                                                  type: string
+                                          path:
+                                            type: string
+                                          port:
+                                            x-kubernetes-int-or-string: true
+                                          protocol:
+                                            type: string
+                                          scheme:
+                                            type: string
+                                      sleep:
+                                        type: object
+                                        properties:
+                                          seconds:
+                                            type: integer
+                                            format: int64
+                                        required:
+                                          - seconds
+                                      tcpSocket:
+                                        type: object
+                                        properties:
+                                          host:
+                                            type: string
+                                          port:
+                                            x-kubernetes-int-or-string: true
+                                  preStop:
+                                    type: object
+                                    properties:
+                                      exec:
+                                        type: object
+                                        properties:
+                                          command:
+                                            type: array
+                                            items:
+                                              type: string
+                                      httpGet:
+                                        type: object
+                                        properties:
+                                          host:
+                                            type: string
+                                          httpHeaders:
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                name:
+                                                  type: string
+                                                value:
+                                                  type: string
+                                          path:
+                                            type: string
+                                          port:
+                                            x-kubernetes-int-or-string: true
+                                          protocol:
+                                            type: string
+                                          scheme:
+                                            type: string
+                                      sleep:
+                                        type: object
+                                        properties:
+                                          seconds:
+                                            type: integer
+                                            format: int64
+                                        required:
+                                          - seconds
+                                      tcpSocket:
+                                        type: object
+                                        properties:
+                                          host:
+                                            type: string
+                                          port:
+                                            x-kubernetes-int-or-string: true
+                                  stopSignal:
+                                    type: string
+                              livenessProbe:
+                                type: object
+                                properties:
+                                  exec:
+                                    type: object
+                                    properties:
+                                      command:
+                                        type: array
+                                        items:
+                                          type: string
+                                  failureThreshold:
+                                    type: integer
+                                    format: int32
+                                  grpc:
+                                    type: object
+                                    properties:
+                                      mode:
+                                        type: string
+                                      port:
+                                        type: integer
+                                        format: int32
+                                      service:
+                                        type: string
+                                    required:
+                                      - port
+                                  httpGet:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      httpHeaders:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            name:
+                                              type: string
+                                            value:
+                                              type: string
+                                      path:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                      protocol:
+                                        type: string
+                                      scheme:
+                                        type: string
+                                  initialDelaySeconds:
+                                    type: integer
+                                    format: int32
+                                  periodSeconds:
+                                    type: integer
+                                    format: int32
+                                  successThreshold:
+                                    type: integer
+                                    format: int32
+                                  tcpSocket:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                  terminationGracePeriodSeconds:
+                                    type: integer
+                                    format: int64
+                                  timeoutSeconds:
+                                    type: integer
+                                    format: int32
                               name:
                                 type: string
-                                description: Its name.
-                                maxLength: 4096
+                                maxLength: 512
+                              ports:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    containerPort:
+                                      type: integer
+                                      format: int32
+                                    hostIP:
+                                      type: string
+                                    hostPort:
+                                      type: integer
+                                      format: int32
+                                    name:
+                                      type: string
+                                    protocol:
+                                      type: string
+                                  required:
+                                    - containerPort
+                                maxItems: 64
+                              readinessProbe:
+                                type: object
+                                properties:
+                                  exec:
+                                    type: object
+                                    properties:
+                                      command:
+                                        type: array
+                                        items:
+                                          type: string
+                                  failureThreshold:
+                                    type: integer
+                                    format: int32
+                                  grpc:
+                                    type: object
+                                    properties:
+                                      mode:
+                                        type: string
+                                      port:
+                                        type: integer
+                                        format: int32
+                                      service:
+                                        type: string
+                                    required:
+                                      - port
+                                  httpGet:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      httpHeaders:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            name:
+                                              type: string
+                                            value:
+                                              type: string
+                                      path:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                      protocol:
+                                        type: string
+                                      scheme:
+                                        type: string
+                                  initialDelaySeconds:
+                                    type: integer
+                                    format: int32
+                                  periodSeconds:
+                                    type: integer
+                                    format: int32
+                                  successThreshold:
+                                    type: integer
+                                    format: int32
+                                  tcpSocket:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                  terminationGracePeriodSeconds:
+                                    type: integer
+                                    format: int64
+                                  timeoutSeconds:
+                                    type: integer
+                                    format: int32
+                              resizePolicy:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    resourceName:
+                                      type: string
+                                    restartPolicy:
+                                      type: string
+                              resources:
+                                type: object
+                                properties:
+                                  claims:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                        request:
+                                          type: string
+                                  limits:
+                                    type: object
+                                    additionalProperties:
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                  requests:
+                                    type: object
+                                    additionalProperties:
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                              restartPolicy:
+                                type: string
+                              restartPolicyRules:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    action:
+                                      type: string
+                                    exitCodes:
+                                      type: object
+                                      properties:
+                                        operator:
+                                          type: string
+                                        values:
+                                          type: array
+                                          items:
+                                            type: integer
+                                            format: int32
+                              securityContext:
+                                type: object
+                                properties:
+                                  allowPrivilegeEscalation:
+                                    type: boolean
+                                  appArmorProfile:
+                                    type: object
+                                    properties:
+                                      localhostProfile:
+                                        type: string
+                                      type:
+                                        type: string
+                                  capabilities:
+                                    type: object
+                                    properties:
+                                      add:
+                                        type: array
+                                        items:
+                                          type: string
+                                      drop:
+                                        type: array
+                                        items:
+                                          type: string
+                                  privileged:
+                                    type: boolean
+                                  procMount:
+                                    type: string
+                                  readOnlyRootFilesystem:
+                                    type: boolean
+                                  runAsGroup:
+                                    type: integer
+                                    format: int64
+                                  runAsNonRoot:
+                                    type: boolean
+                                  runAsUser:
+                                    type: integer
+                                    format: int64
+                                  seLinuxOptions:
+                                    type: object
+                                    properties:
+                                      level:
+                                        type: string
+                                      role:
+                                        type: string
+                                      type:
+                                        type: string
+                                      user:
+                                        type: string
+                                  seccompProfile:
+                                    type: object
+                                    properties:
+                                      localhostProfile:
+                                        type: string
+                                      type:
+                                        type: string
+                                  windowsOptions:
+                                    type: object
+                                    properties:
+                                      gmsaCredentialSpec:
+                                        type: string
+                                      gmsaCredentialSpecName:
+                                        type: string
+                                      hostProcess:
+                                        type: boolean
+                                      runAsUserName:
+                                        type: string
+                              startupProbe:
+                                type: object
+                                properties:
+                                  exec:
+                                    type: object
+                                    properties:
+                                      command:
+                                        type: array
+                                        items:
+                                          type: string
+                                  failureThreshold:
+                                    type: integer
+                                    format: int32
+                                  grpc:
+                                    type: object
+                                    properties:
+                                      mode:
+                                        type: string
+                                      port:
+                                        type: integer
+                                        format: int32
+                                      service:
+                                        type: string
+                                    required:
+                                      - port
+                                  httpGet:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      httpHeaders:
+                                        type: array
+                                        items:
+                                          type: object
+                                          properties:
+                                            name:
+                                              type: string
+                                            value:
+                                              type: string
+                                      path:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                      protocol:
+                                        type: string
+                                      scheme:
+                                        type: string
+                                  initialDelaySeconds:
+                                    type: integer
+                                    format: int32
+                                  periodSeconds:
+                                    type: integer
+                                    format: int32
+                                  successThreshold:
+                                    type: integer
+                                    format: int32
+                                  tcpSocket:
+                                    type: object
+                                    properties:
+                                      host:
+                                        type: string
+                                      port:
+                                        x-kubernetes-int-or-string: true
+                                  terminationGracePeriodSeconds:
+                                    type: integer
+                                    format: int64
+                                  timeoutSeconds:
+                                    type: integer
+                                    format: int32
+                              stdin:
+                                type: boolean
+                              stdinOnce:
+                                type: boolean
+                              terminationMessagePath:
+                                type: string
+                              terminationMessagePolicy:
+                                type: string
+                              tty:
+                                type: boolean
+                              volumeDevices:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    devicePath:
+                                      type: string
+                                    name:
+                                      type: string
+                              volumeMounts:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    bindMountOptions:
+                                      type: array
+                                      items:
+                                        type: string
+                                    mountPath:
+                                      type: string
+                                      maxLength: 512
+                                    mountPropagation:
+                                      type: string
+                                    name:
+                                      type: string
+                                    readOnly:
+                                      type: boolean
+                                    recursiveReadOnly:
+                                      type: string
+                                    subPath:
+                                      type: string
+                                    subPathExpr:
+                                      type: string
+                                  required:
+                                    - mountPath
+                                maxItems: 64
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - mountPath
+                              workingDir:
+                                type: string
+                            x-kubernetes-validations:
+                              - rule: "(!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate'])) == has(self.image)"
+                                message: an added container needs an image; store, backup-agent, restore and migrate take theirs from spec.image
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.command) || has(self.args))"
+                                message: the operator sets command and args of this container; pass flags to the store in spec.server.extraArgs
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.restartPolicy) || has(self.terminationMessagePolicy))"
+                                message: the operator depends on restartPolicy and terminationMessagePolicy of this container; remove them
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.ports) || self.ports.all(p, !(p.containerPort in [2379, 2380, 2381, 2385, 2386]) || !(has(p.name) || has(p.protocol) && p.protocol != 'TCP'))"
+                                message: Services and probes refer to the operator's ports by name; remove name and protocol from such a port
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.volumeMounts) || self.volumeMounts.all(m, !['/app/', '/data/', '/etc/store/'].exists(path, (m.mountPath + '/').startsWith(path)))"
+                                message: /app, /data and /etc/store hold the store's program, data and credentials; choose another mountPath
+                              - rule: "self.name != 'store' || !has(self.env) || self.env.all(e, !e.name.startsWith('ETCD_') && !e.name.startsWith('STORE_'))"
+                                message: "ETCD_* and STORE_* variables could contradict the operator's flags; use spec.server.extraArgs"
                             required:
                               - name
-                          description: "Containers that run before the store starts, as in a pod, such as name: check and image: registry.example/check:1. The same names are taken as in containers."
+                          maxItems: 32
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - name
-                          maxItems: 64
-                        containers:
+                        nodeName:
+                          type: string
+                        nodeSelector:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        os:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                        overhead:
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-preserve-unknown-fields: true
+                            pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                        preemptionPolicy:
+                          type: string
+                        priority:
+                          type: integer
+                          format: int32
+                        priorityClassName:
+                          type: string
+                        readinessGates:
                           type: array
                           items:
                             type: object
-                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              conditionType:
+                                type: string
+                        resourceClaims:
+                          type: array
+                          items:
+                            type: object
                             properties:
                               name:
                                 type: string
-                                description: Its name.
-                                maxLength: 4096
+                              resourceClaimName:
+                                type: string
+                              resourceClaimTemplateName:
+                                type: string
+                        resources:
+                          type: object
+                          properties:
+                            claims:
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  name:
+                                    type: string
+                                  request:
+                                    type: string
+                            limits:
+                              type: object
+                              additionalProperties:
+                                x-kubernetes-preserve-unknown-fields: true
+                                pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                            requests:
+                              type: object
+                              additionalProperties:
+                                x-kubernetes-preserve-unknown-fields: true
+                                pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                        restartPolicy:
+                          type: string
+                        runtimeClassName:
+                          type: string
+                        schedulerName:
+                          type: string
+                        schedulingGates:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                        schedulingGroup:
+                          type: object
+                          properties:
+                            podGroupName:
+                              type: string
+                        securityContext:
+                          type: object
+                          properties:
+                            appArmorProfile:
+                              type: object
+                              properties:
+                                localhostProfile:
+                                  type: string
+                                type:
+                                  type: string
+                            fsGroup:
+                              type: integer
+                              format: int64
+                            fsGroupChangePolicy:
+                              type: string
+                            runAsGroup:
+                              type: integer
+                              format: int64
+                            runAsNonRoot:
+                              type: boolean
+                            runAsUser:
+                              type: integer
+                              format: int64
+                            seLinuxChangePolicy:
+                              type: string
+                            seLinuxOptions:
+                              type: object
+                              properties:
+                                level:
+                                  type: string
+                                role:
+                                  type: string
+                                type:
+                                  type: string
+                                user:
+                                  type: string
+                            seccompProfile:
+                              type: object
+                              properties:
+                                localhostProfile:
+                                  type: string
+                                type:
+                                  type: string
+                            supplementalGroups:
+                              type: array
+                              items:
+                                type: integer
+                                format: int64
+                            supplementalGroupsPolicy:
+                              type: string
+                            sysctls:
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  name:
+                                    type: string
+                                  value:
+                                    type: string
+                            windowsOptions:
+                              type: object
+                              properties:
+                                gmsaCredentialSpec:
+                                  type: string
+                                gmsaCredentialSpecName:
+                                  type: string
+                                hostProcess:
+                                  type: boolean
+                                runAsUserName:
+                                  type: string
+                        serviceAccount:
+                          type: string
+                        serviceAccountName:
+                          type: string
+                        setHostnameAsFQDN:
+                          type: boolean
+                        shareProcessNamespace:
+                          type: boolean
+                        subdomain:
+                          type: string
+                        terminationGracePeriodSeconds:
+                          type: integer
+                          format: int64
+                        tolerations:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              effect:
+                                type: string
+                              key:
+                                type: string
+                              operator:
+                                type: string
+                              tolerationSeconds:
+                                type: integer
+                                format: int64
+                              value:
+                                type: string
+                        topologySpreadConstraints:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              labelSelector:
+                                type: object
+                                properties:
+                                  matchExpressions:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                        operator:
+                                          type: string
+                                        values:
+                                          type: array
+                                          items:
+                                            type: string
+                                  matchLabels:
+                                    type: object
+                                    additionalProperties:
+                                      type: string
+                              matchLabelKeys:
+                                type: array
+                                items:
+                                  type: string
+                              maxSkew:
+                                type: integer
+                                format: int32
+                              minDomains:
+                                type: integer
+                                format: int32
+                              nodeAffinityPolicy:
+                                type: string
+                              nodeTaintsPolicy:
+                                type: string
+                              topologyKey:
+                                type: string
+                              whenUnsatisfiable:
+                                type: string
+                            required:
+                              - maxSkew
+                        volumes:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              awsElasticBlockStore:
+                                type: object
+                                properties:
+                                  fsType:
+                                    type: string
+                                  partition:
+                                    type: integer
+                                    format: int32
+                                  readOnly:
+                                    type: boolean
+                                  volumeID:
+                                    type: string
+                              azureDisk:
+                                type: object
+                                properties:
+                                  cachingMode:
+                                    type: string
+                                  diskName:
+                                    type: string
+                                  diskURI:
+                                    type: string
+                                  fsType:
+                                    type: string
+                                  kind:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                              azureFile:
+                                type: object
+                                properties:
+                                  readOnly:
+                                    type: boolean
+                                  secretName:
+                                    type: string
+                                  shareName:
+                                    type: string
+                              cephfs:
+                                type: object
+                                properties:
+                                  monitors:
+                                    type: array
+                                    items:
+                                      type: string
+                                  path:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                                  secretFile:
+                                    type: string
+                                  secretRef:
+                                    type: object
+                                    properties:
+                                      name:
+                                        type: string
+                                  user:
+                                    type: string
+                              cinder:
+                                type: object
+                                properties:
+                                  fsType:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                                  secretRef:
+                                    type: object
+                                    properties:
+                                      name:
+                                        type: string
+                                  volumeID:
+                                    type: string
+                              configMap:
+                                type: object
+                                properties:
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                  defaultUser:
+                                    type: integer
+                                    format: int64
+                                  items:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                        mode:
+                                          type: integer
+                                          format: int32
+                                        path:
+                                          type: string
+                                        user:
+                                          type: integer
+                                          format: int64
+                                  name:
+                                    type: string
+                                  optional:
+                                    type: boolean
+                              csi:
+                                type: object
+                                properties:
+                                  driver:
+                                    type: string
+                                  fsType:
+                                    type: string
+                                  nodePublishSecretRef:
+                                    type: object
+                                    properties:
+                                      name:
+                                        type: string
+                                  readOnly:
+                                    type: boolean
+                                  volumeAttributes:
+                                    type: object
+                                    additionalProperties:
+                                      type: string
+                              downwardAPI:
+                                type: object
+                                properties:
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                  defaultUser:
+                                    type: integer
+                                    format: int64
+                                  items:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        fieldRef:
+                                          type: object
+                                          properties:
+                                            apiVersion:
+                                              type: string
+                                            fieldPath:
+                                              type: string
+                                        mode:
+                                          type: integer
+                                          format: int32
+                                        path:
+                                          type: string
+                                        resourceFieldRef:
+                                          type: object
+                                          properties:
+                                            containerName:
+                                              type: string
+                                            divisor:
+                                              x-kubernetes-preserve-unknown-fields: true
+                                              pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                            resource:
+                                              type: string
+                                        user:
+                                          type: integer
+                                          format: int64
+                              emptyDir:
+                                type: object
+                                properties:
+                                  medium:
+                                    type: string
+                                  mode:
+                                    type: integer
+                                    format: int32
+                                  sizeLimit:
+                                    x-kubernetes-preserve-unknown-fields: true
+                                    pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                              ephemeral:
+                                type: object
+                                properties:
+                                  volumeClaimTemplate:
+                                    type: object
+                                    properties:
+                                      metadata:
+                                        type: object
+                                        properties:
+                                          annotations:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                          labels:
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                      spec:
+                                        type: object
+                                        properties:
+                                          accessModes:
+                                            type: array
+                                            items:
+                                              type: string
+                                          dataSource:
+                                            type: object
+                                            properties:
+                                              apiGroup:
+                                                type: string
+                                              kind:
+                                                type: string
+                                              name:
+                                                type: string
+                                          dataSourceRef:
+                                            type: object
+                                            properties:
+                                              apiGroup:
+                                                type: string
+                                              kind:
+                                                type: string
+                                              name:
+                                                type: string
+                                              namespace:
+                                                type: string
+                                          resources:
+                                            type: object
+                                            properties:
+                                              limits:
+                                                type: object
+                                                additionalProperties:
+                                                  x-kubernetes-preserve-unknown-fields: true
+                                                  pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                              requests:
+                                                type: object
+                                                additionalProperties:
+                                                  x-kubernetes-preserve-unknown-fields: true
+                                                  pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                          selector:
+                                            type: object
+                                            properties:
+                                              matchExpressions:
+                                                type: array
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      type: array
+                                                      items:
+                                                        type: string
+                                              matchLabels:
+                                                type: object
+                                                additionalProperties:
+                                                  type: string
+                                          storageClassName:
+                                            type: string
+                                          volumeAttributesClassName:
+                                            type: string
+                                          volumeMode:
+                                            type: string
+                                          volumeName:
+                                            type: string
+                              fc:
+                                type: object
+                                properties:
+                                  fsType:
+                                    type: string
+                                  lun:
+                                    type: integer
+                                    format: int32
+                                  readOnly:
+                                    type: boolean
+                                  targetWWNs:
+                                    type: array
+                                    items:
+                                      type: string
+                                  wwids:
+                                    type: array
+                                    items:
+                                      type: string
+                              flexVolume:
+                                type: object
+                                properties:
+                                  driver:
+                                    type: string
+                                  fsType:
+                                    type: string
+                                  options:
+                                    type: object
+                                    additionalProperties:
+                                      type: string
+                                  readOnly:
+                                    type: boolean
+                                  secretRef:
+                                    type: object
+                                    properties:
+                                      name:
+                                        type: string
+                              flocker:
+                                type: object
+                                properties:
+                                  datasetName:
+                                    type: string
+                                  datasetUUID:
+                                    type: string
+                              gcePersistentDisk:
+                                type: object
+                                properties:
+                                  fsType:
+                                    type: string
+                                  partition:
+                                    type: integer
+                                    format: int32
+                                  pdName:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                              gitRepo:
+                                type: object
+                                properties:
+                                  directory:
+                                    type: string
+                                  repository:
+                                    type: string
+                                  revision:
+                                    type: string
+                              glusterfs:
+                                type: object
+                                properties:
+                                  endpoints:
+                                    type: string
+                                  path:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                              hostPath:
+                                type: object
+                                properties:
+                                  path:
+                                    type: string
+                                  type:
+                                    type: string
+                              image:
+                                type: object
+                                properties:
+                                  pullPolicy:
+                                    type: string
+                                  reference:
+                                    type: string
+                              iscsi:
+                                type: object
+                                properties:
+                                  chapAuthDiscovery:
+                                    type: boolean
+                                  chapAuthSession:
+                                    type: boolean
+                                  fsType:
+                                    type: string
+                                  initiatorName:
+                                    type: string
+                                  iqn:
+                                    type: string
+                                  iscsiInterface:
+                                    type: string
+                                  lun:
+                                    type: integer
+                                    format: int32
+                                  portals:
+                                    type: array
+                                    items:
+                                      type: string
+                                  readOnly:
+                                    type: boolean
+                                  secretRef:
+                                    type: object
+                                    properties:
+                                      name:
+                                        type: string
+                                  targetPortal:
+                                    type: string
+                                required:
+                                  - lun
+                              name:
+                                type: string
+                                maxLength: 512
+                              nfs:
+                                type: object
+                                properties:
+                                  path:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                                  server:
+                                    type: string
+                              persistentVolumeClaim:
+                                type: object
+                                properties:
+                                  claimName:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                              photonPersistentDisk:
+                                type: object
+                                properties:
+                                  fsType:
+                                    type: string
+                                  pdID:
+                                    type: string
+                              portworxVolume:
+                                type: object
+                                properties:
+                                  fsType:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                                  volumeID:
+                                    type: string
+                              projected:
+                                type: object
+                                properties:
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                  defaultUser:
+                                    type: integer
+                                    format: int64
+                                  sources:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        clusterTrustBundle:
+                                          type: object
+                                          properties:
+                                            labelSelector:
+                                              type: object
+                                              properties:
+                                                matchExpressions:
+                                                  type: array
+                                                  items:
+                                                    type: object
+                                                    properties:
+                                                      key:
+                                                        type: string
+                                                      operator:
+                                                        type: string
+                                                      values:
+                                                        type: array
+                                                        items:
+                                                          type: string
+                                                matchLabels:
+                                                  type: object
+                                                  additionalProperties:
+                                                    type: string
+                                            name:
+                                              type: string
+                                            optional:
+                                              type: boolean
+                                            path:
+                                              type: string
+                                            signerName:
+                                              type: string
+                                            user:
+                                              type: integer
+                                              format: int64
+                                        configMap:
+                                          type: object
+                                          properties:
+                                            items:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  mode:
+                                                    type: integer
+                                                    format: int32
+                                                  path:
+                                                    type: string
+                                                  user:
+                                                    type: integer
+                                                    format: int64
+                                            name:
+                                              type: string
+                                            optional:
+                                              type: boolean
+                                        downwardAPI:
+                                          type: object
+                                          properties:
+                                            items:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  fieldRef:
+                                                    type: object
+                                                    properties:
+                                                      apiVersion:
+                                                        type: string
+                                                      fieldPath:
+                                                        type: string
+                                                  mode:
+                                                    type: integer
+                                                    format: int32
+                                                  path:
+                                                    type: string
+                                                  resourceFieldRef:
+                                                    type: object
+                                                    properties:
+                                                      containerName:
+                                                        type: string
+                                                      divisor:
+                                                        x-kubernetes-preserve-unknown-fields: true
+                                                        pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                                      resource:
+                                                        type: string
+                                                  user:
+                                                    type: integer
+                                                    format: int64
+                                        podCertificate:
+                                          type: object
+                                          properties:
+                                            certificateChainPath:
+                                              type: string
+                                            credentialBundlePath:
+                                              type: string
+                                            keyPath:
+                                              type: string
+                                            keyType:
+                                              type: string
+                                            maxExpirationSeconds:
+                                              type: integer
+                                              format: int32
+                                            signerName:
+                                              type: string
+                                            user:
+                                              type: integer
+                                              format: int64
+                                            userAnnotations:
+                                              type: object
+                                              additionalProperties:
+                                                type: string
+                                        secret:
+                                          type: object
+                                          properties:
+                                            items:
+                                              type: array
+                                              items:
+                                                type: object
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  mode:
+                                                    type: integer
+                                                    format: int32
+                                                  path:
+                                                    type: string
+                                                  user:
+                                                    type: integer
+                                                    format: int64
+                                            name:
+                                              type: string
+                                            optional:
+                                              type: boolean
+                                        serviceAccountToken:
+                                          type: object
+                                          properties:
+                                            audience:
+                                              type: string
+                                            expirationSeconds:
+                                              type: integer
+                                              format: int64
+                                            path:
+                                              type: string
+                                            user:
+                                              type: integer
+                                              format: int64
+                              quobyte:
+                                type: object
+                                properties:
+                                  group:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                                  registry:
+                                    type: string
+                                  tenant:
+                                    type: string
+                                  user:
+                                    type: string
+                                  volume:
+                                    type: string
+                              rbd:
+                                type: object
+                                properties:
+                                  fsType:
+                                    type: string
+                                  image:
+                                    type: string
+                                  keyring:
+                                    type: string
+                                  monitors:
+                                    type: array
+                                    items:
+                                      type: string
+                                  pool:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                                  secretRef:
+                                    type: object
+                                    properties:
+                                      name:
+                                        type: string
+                                  user:
+                                    type: string
+                              scaleIO:
+                                type: object
+                                properties:
+                                  fsType:
+                                    type: string
+                                  gateway:
+                                    type: string
+                                  protectionDomain:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                                  secretRef:
+                                    type: object
+                                    properties:
+                                      name:
+                                        type: string
+                                  sslEnabled:
+                                    type: boolean
+                                  storageMode:
+                                    type: string
+                                  storagePool:
+                                    type: string
+                                  system:
+                                    type: string
+                                  volumeName:
+                                    type: string
+                              secret:
+                                type: object
+                                properties:
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                  defaultUser:
+                                    type: integer
+                                    format: int64
+                                  items:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                        mode:
+                                          type: integer
+                                          format: int32
+                                        path:
+                                          type: string
+                                        user:
+                                          type: integer
+                                          format: int64
+                                  optional:
+                                    type: boolean
+                                  secretName:
+                                    type: string
+                              storageos:
+                                type: object
+                                properties:
+                                  fsType:
+                                    type: string
+                                  readOnly:
+                                    type: boolean
+                                  secretRef:
+                                    type: object
+                                    properties:
+                                      name:
+                                        type: string
+                                  volumeName:
+                                    type: string
+                                  volumeNamespace:
+                                    type: string
+                              vsphereVolume:
+                                type: object
+                                properties:
+                                  fsType:
+                                    type: string
+                                  storagePolicyID:
+                                    type: string
+                                  storagePolicyName:
+                                    type: string
+                                  volumePath:
+                                    type: string
+                            x-kubernetes-validations:
+                              - rule: "!self.name.matches('^(data|switch-over|etcd-credentials|tls-(client|peer)|(backup|restore)-(login|credentials|authority|authorization|volume|key))$')"
+                                message: the operator uses a volume with this name for data or credentials; choose another name
                             required:
                               - name
-                          description: "The container named store is the store's own: its env and volumeMounts are added to what the operator sets. Others run beside it, as in a pod, such as name: tail and image: registry.example/tail:1. The names backup-agent, migrate and restore are taken. To read the store's log in one of them, set server.extraArgs to --log-outputs=stderr,/logs/store.log, make a volume logs with emptyDir: {}, and give both containers volumeMounts with name: logs and mountPath: /logs. Others than the store may only read there: give yours readOnly: true. The example storecluster-pods.yaml has it whole."
+                          maxItems: 128
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - name
-                          maxItems: 64
-                      description: What the pods have beside the operator's own.
-                  description: "Additions to the members' pods, written as in a Deployment: labels, placement, variables, containers."
+                      x-kubernetes-validations:
+                        - rule: "!has(self.hostname) && !has(self.subdomain)"
+                          message: members find each other by hostname and subdomain, which the StatefulSet sets; remove them
+                        - rule: "!has(self.activeDeadlineSeconds) && (!has(self.restartPolicy) || self.restartPolicy == 'Always')"
+                          message: members run until they are stopped; remove activeDeadlineSeconds and restartPolicy
+                        - rule: "!has(self.containers) || self.containers.all(c, !(c.name in ['restore', 'migrate']))"
+                          message: restore and migrate are the operator's init containers; move the entry to initContainers or rename it
+                        - rule: "!has(self.initContainers) || self.initContainers.all(c, !(c.name in ['store', 'backup-agent']))"
+                          message: store and backup-agent are the operator's containers; move the entry to containers or rename it
+                      description: "A Kubernetes PodSpec, such as nodeSelector: {disk: ssd}; see kubectl explain pod.spec. It is merged over the operator's like a strategic merge patch. The containers store and backup-agent and the init containers restore and migrate are the operator's: an entry with such a name changes that container, except for its image, command and args. Other entries are added."
+                  description: A pod template, as in a StatefulSet, that is merged over the members' pods.
               x-kubernetes-validations:
                 - rule: "(has(self.tls) && has(self.tls.client)) == (has(oldSelf.tls) && has(oldSelf.tls.client))"
                   message: "tls.client cannot be added or taken away: make another StoreCluster and move the data there with etcdctl snapshot or make-mirror"

@@ -24,8 +24,7 @@ readonly record struct Reading<T>(T? Object, Unreadable? Flaw)
 
 /// <summary>Reads one object at a time, so that one that cannot be read affects no other. Whatever it holds, the answer
 /// is a value and comes soon.</summary>
-/// <remarks>Parts of a spec are Kubernetes' own types, which the schema passes on as they are: there anything may
-/// stand, and a tenant writes it.</remarks>
+/// <remarks>The schema does not bound the size of a pod template or the type of its quantities.</remarks>
 static class ObjectReader
 {
     /// <summary>No size of a document is too deep to be parsed: only the object that is too deep is refused.</summary>
@@ -54,7 +53,7 @@ static class ObjectReader
     /// <summary>Of levels below spec and status. A pod's own affinity has ten.</summary>
     const int LevelsMost = 32;
 
-    /// <summary>The fields of a StoreCluster's spec with parts that the schema does not check.</summary>
+    /// <summary>The fields of a StoreCluster's spec that the schema does not check completely.</summary>
     static readonly string[] Unchecked = ["podTemplate"];
 
     public static Reading<T> Read<T>(JsonElement item)
@@ -68,7 +67,7 @@ static class ObjectReader
             ? read with
             {
                 Object = (T)
-                    (object)(cluster with { Flaw = cluster.Flaw ?? Unknown(item), Status = cluster.Status?.Bounded() }),
+                    (object)(cluster with { Status = cluster.Status?.Bounded() }),
             }
             : read;
     }
@@ -92,12 +91,6 @@ static class ObjectReader
                 .Select(owner => new V1OwnerReference { Uid = owner.Uid, Controller = true })
                 .ToList(),
         };
-
-    static string? Unknown(JsonElement item) =>
-        item.GetProperty("spec").TryGetProperty("podTemplate", out var template)
-        && UnknownField.Find(typeof(PodTemplateSpec), template, "spec.podTemplate") is { } found
-            ? Bounded(found)
-            : null;
 
     static Reading<T> ReadAsItIs<T>(JsonElement item)
         where T : class

@@ -28,7 +28,6 @@ sealed class Observer(
     public async Task<ClusterView> ObserveAsync(StoreCluster cluster, CancellationToken cancellation)
     {
         var key = ObjectCache<StoreCluster>.KeyOf(cluster);
-        cluster = platform.Fit(cluster);
         var pods = caches.MembersPods(key);
         var (claims, unlabelled) = cluster.Status?.ClusterToken is null
             ? await ClaimsNowAsync(key, cancellation)

@@ -27,8 +27,10 @@ static class DefaultLimits
                 Add(entries);
                 break;
             case "object":
-                foreach (var (_, property) in schema["properties"] as JsonObject ?? [])
-                    Add(property!.AsObject());
+                // The only nested spec is that of podTemplate, where Kubernetes' own limits apply.
+                foreach (var (name, property) in schema["properties"] as JsonObject ?? [])
+                    if (name != "spec")
+                        Add(property!.AsObject());
                 break;
         }
     }

@@ -29,24 +29,6 @@ public sealed record PlatformPolicy
     public string? Check(ClusterView view) =>
         SpecValidation.Together(Issuer(view.Spec, TlsSide.Client), Issuer(view.Spec, TlsSide.Peer), Names(view));
 
-    /// <summary>The StoreCluster with what this platform wants to have left open.</summary>
-    public StoreCluster Fit(StoreCluster cluster) =>
-        !PlatformUsers || cluster.Spec.PodTemplate?.Spec?.SecurityContext is not null
-            ? cluster
-            : cluster with
-            {
-                Spec = cluster.Spec with
-                {
-                    PodTemplate = (cluster.Spec.PodTemplate ?? new PodTemplateSpec()) with
-                    {
-                        Spec = (cluster.Spec.PodTemplate?.Spec ?? new PodSpec()) with
-                        {
-                            SecurityContext = new PodSecuritySpec(),
-                        },
-                    },
-                },
-            };
-
     /// <summary>Matches the normalized URL, because dot segments could leave an allowed path.</summary>
     internal bool AllowsPrivateAddress(string snapshotUrl) =>
         Uri.TryCreate(snapshotUrl, UriKind.Absolute, out var parsed) && Allows(SnapshotUrls, parsed.AbsoluteUri);

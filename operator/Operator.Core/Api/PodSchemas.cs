@@ -5,99 +5,88 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>
-/// Schemas of Kubernetes' own types, where a spec has parts of a pod. Small ones are written out, so that a typo is
-/// refused; of the others only the name is asked for.
-/// </summary>
+/// <summary>The schema of a PodSpec, generated from KubernetesClient's models so that the API server rejects typos. It
+/// has no descriptions: with them the CRD would not fit into the annotation of a client-side kubectl apply.</summary>
 static class PodSchemas
 {
-    /// <summary>Passed on as they are; the API server checks them where they arrive, in the pod's template.</summary>
-    static readonly Type[] Large = [typeof(V1Container), typeof(V1Volume)];
-
-    /// <summary>By the names of fields, which mean the same in each of these types.</summary>
-    static readonly Dictionary<string, string> Descriptions = new(StringComparer.Ordinal)
+    /// <summary>Lists with a unique key. Their bounds keep the estimated cost of CEL rules within the limit.</summary>
+    static readonly Dictionary<Type, (string Key, int MaxItems)> KeyedLists = new()
     {
-        ["name"] = "Its name.",
-        ["key"] = "The label's or taint's key, such as disk.",
-        ["operator"] = "How key and value are compared, such as Exists, Equal or In.",
-        ["value"] = "The taint's value.",
-        ["values"] = "The label's values, such as ssd.",
-        ["effect"] = "NoSchedule, PreferNoSchedule or NoExecute; all of them when absent.",
-        ["tolerationSeconds"] = "How long NoExecute is tolerated; for ever when absent.",
-        ["weight"] = "1 to 100: how much it counts.",
-        ["preference"] = "Which nodes are wanted.",
-        ["matchExpressions"] = "What the nodes' labels have to be; all of them have to fit.",
-        ["matchFields"] = "What the nodes' fields have to be, such as metadata.name.",
-        ["nodeSelectorTerms"] =
-            "One of them has to fit, such as matchExpressions with key: disk, operator: In and values: [ssd].",
-        ["preferredDuringSchedulingIgnoredDuringExecution"] =
-            "Which nodes are wanted, such as weight: 100 and a preference for a label.",
-        ["requiredDuringSchedulingIgnoredDuringExecution"] = "Which nodes are needed.",
+        [typeof(V1Container)] = ("name", 32),
+        [typeof(V1Volume)] = ("name", 128),
+        [typeof(V1EnvVar)] = ("name", 256),
+        [typeof(V1VolumeMount)] = ("mountPath", 64),
     };
 
-    static readonly HashSet<string> Required = new(StringComparer.Ordinal)
-    {
-        $"{nameof(V1NodeSelector)}.nodeSelectorTerms",
-        $"{nameof(V1NodeSelectorRequirement)}.key",
-        $"{nameof(V1NodeSelectorRequirement)}.operator",
-        $"{nameof(V1PreferredSchedulingTerm)}.preference",
-        $"{nameof(V1PreferredSchedulingTerm)}.weight",
-    };
+    const int MaxKeyLength = 512,
+        MaxPorts = 64;
 
-    public static JsonObject Of(Type type)
-    {
-        if (Large.Contains(type))
-        {
-            var schema = SchemaBuilder.Anything();
-            schema["properties"] = new JsonObject { ["name"] = Described(Scalar("string"), "name") };
-            schema["required"] = new JsonArray("name");
-            return schema;
-        }
-
-        var fields = type.GetProperties()
-            .Select(property => (property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name, property.PropertyType))
-            .Where(field => field.Name is not null)
-            .OrderBy(field => field.Name, StringComparer.Ordinal)
-            .ToList();
-        var written = new JsonObject
-        {
-            ["type"] = "object",
-            ["properties"] = new JsonObject(
-                fields.Select(field =>
-                    KeyValuePair.Create(field.Name!, (JsonNode?)Described(OfField(field.PropertyType), field.Name!))
-                )
-            ),
-        };
-        var required = fields.Where(field => Required.Contains($"{type.Name}.{field.Name}")).ToList();
-        if (required.Count > 0)
-            written["required"] = new JsonArray([.. required.Select(field => JsonValue.Create(field.Name))]);
-        return written;
-    }
-
-    static JsonObject OfField(Type declared)
+    public static JsonObject Of(Type declared)
     {
         var type = Nullable.GetUnderlyingType(declared) ?? declared;
-        if (type.IsGenericType)
-            return new JsonObject
+        return type.GetGenericArguments() switch
+        {
+            [var item] => List(item),
+            [_, var value] => new JsonObject { ["type"] = "object", ["additionalProperties"] = Of(value) },
+            _ when type == typeof(string) => new JsonObject { ["type"] = "string" },
+            _ when type == typeof(bool) => new JsonObject { ["type"] = "boolean" },
+            _ when type == typeof(int) => new JsonObject { ["type"] = "integer", ["format"] = "int32" },
+            _ when type == typeof(long) => new JsonObject { ["type"] = "integer", ["format"] = "int64" },
+            _ when type == typeof(IntOrString) => new JsonObject { ["x-kubernetes-int-or-string"] = true },
+            // Untyped, because int-or-string would reject cpu: 0.5. The pattern applies to strings only.
+            _ when type == typeof(ResourceQuantity) => new JsonObject
             {
-                ["type"] = "array",
-                ["items"] = OfField(type.GetGenericArguments()[0]),
-                ["x-kubernetes-list-type"] = "atomic",
-            };
-        if (type == typeof(string))
-            return Scalar("string");
-        if (type == typeof(bool))
-            return Scalar("boolean");
-        if (type == typeof(int) || type == typeof(long))
-            return new JsonObject { ["type"] = "integer", ["format"] = type == typeof(int) ? "int32" : "int64" };
-        return Of(type);
+                ["x-kubernetes-preserve-unknown-fields"] = true,
+                ["pattern"] = Quantity.Pattern,
+            },
+            _ => Model(type),
+        };
     }
 
-    static JsonObject Scalar(string type) => new() { ["type"] = type };
-
-    static JsonObject Described(JsonObject schema, string field)
+    static JsonObject List(Type item)
     {
-        schema["description"] = Descriptions[field];
+        var items = Of(item);
+        var schema = new JsonObject { ["type"] = "array", ["items"] = items };
+        if (item == typeof(V1ContainerPort))
+            schema["maxItems"] = MaxPorts;
+        if (!KeyedLists.TryGetValue(item, out var list))
+            return schema;
+        items["required"] = new JsonArray(list.Key);
+        items["properties"]![list.Key]!["maxLength"] = MaxKeyLength;
+        schema["maxItems"] = list.MaxItems;
+        schema["x-kubernetes-list-type"] = "map";
+        schema["x-kubernetes-list-map-keys"] = new JsonArray(list.Key);
         return schema;
     }
+
+    static JsonObject Model(Type type)
+    {
+        var (properties, required) = (new JsonObject(), new JsonArray());
+        foreach (var property in type.GetProperties().OrderBy(property => property.Name, StringComparer.Ordinal))
+        {
+            if (property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name is not { } name || !IsUsed(type, name))
+                continue;
+            properties[name] = Of(property.PropertyType);
+            // An absent value would be read as 0.
+            if (property.PropertyType.IsPrimitive)
+                required.Add(name);
+        }
+
+        var schema = new JsonObject { ["type"] = "object", ["properties"] = properties };
+        if (required.Count > 0)
+            schema["required"] = required;
+        JsonNode[] rules =
+        [
+            .. PodTemplateRules
+                .All.Where(rule => rule.Model == type)
+                .Select(rule => new JsonObject { ["rule"] = rule.Rule, ["message"] = rule.Message }),
+        ];
+        if (rules.Length > 0)
+            schema["x-kubernetes-validations"] = new JsonArray(rules);
+        return schema;
+    }
+
+    /// <summary>Whether a template can have the field. An ephemeral volume has the only nested metadata.</summary>
+    static bool IsUsed(Type type, string field) =>
+        type == typeof(V1ObjectMeta) ? field is "labels" or "annotations" : field != "ephemeralContainers";
 }

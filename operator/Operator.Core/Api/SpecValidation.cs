@@ -22,8 +22,6 @@ public static partial class SpecValidation
                 BootstrapValidation.Check(cluster),
                 UpdateWindows.Check(spec.Update),
                 ServicesValidation.Check(spec.Services),
-                PodTemplateValidation.Check(spec.InheritedMetadata),
-                PodTemplateValidation.Check(spec.PodTemplate),
                 .. IdleFields.Check(cluster),
             ]);
     }

@@ -138,7 +138,7 @@ public sealed record StoreClusterSpec
     public InheritedMetadataSpec? InheritedMetadata { get; init; }
 
     [JsonPropertyName("podTemplate")]
-    [Doc("Additions to the members' pods, written as in a Deployment: labels, placement, variables, containers.")]
+    [Doc("A pod template, as in a StatefulSet, that is merged over the members' pods.")]
     public PodTemplateSpec? PodTemplate { get; init; }
 
     [JsonIgnore]
@@ -153,10 +153,12 @@ public sealed record InheritedMetadataSpec
 {
     [JsonPropertyName("labels")]
     [Doc("Labels, such as team: payments. Those of the operator's own cannot be overridden.")]
+    [Cel(PodTemplateRules.UserKeys, PodTemplateRules.UserKeysMessage)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
     [JsonPropertyName("annotations")]
     [Doc("Annotations, such as example.com/owner: payments.")]
+    [Cel(PodTemplateRules.UserKeys, PodTemplateRules.UserKeysMessage)]
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
 }
 

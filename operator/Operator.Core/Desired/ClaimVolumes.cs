@@ -19,25 +19,8 @@ static class ClaimVolumes
         if (second.Count == 0)
             return;
         pod.Volumes = [.. pod.Volumes.Where(volume => !second.ContainsKey(volume.Name))];
-        foreach (var container in pod.Containers.Concat(pod.InitContainers ?? []))
-            container.VolumeMounts =
-            [
-                .. (container.VolumeMounts ?? []).Select(mount =>
-                    second.TryGetValue(mount.Name, out var name) ? Of(name, mount) : mount
-                ),
-            ];
+        var containers = pod.Containers.Concat(pod.InitContainers ?? []);
+        foreach (var mount in containers.SelectMany(container => container.VolumeMounts ?? []))
+            mount.Name = second.GetValueOrDefault(mount.Name, mount.Name);
     }
-
-    /// <summary>A copy: the mount may be one of the spec's.</summary>
-    static V1VolumeMount Of(string volume, V1VolumeMount mount) =>
-        new()
-        {
-            Name = volume,
-            MountPath = mount.MountPath,
-            SubPath = mount.SubPath,
-            SubPathExpr = mount.SubPathExpr,
-            ReadOnlyProperty = mount.ReadOnlyProperty,
-            MountPropagation = mount.MountPropagation,
-            RecursiveReadOnly = mount.RecursiveReadOnly,
-        };
 }

@@ -10,6 +10,9 @@ public static class MemberStatefulSet
     /// runAsNonRoot.</summary>
     const long User = 1654;
 
+    /// <summary>The name of the store's container.</summary>
+    public const string Store = "store";
+
     const string PeerUrlFlag = "--initial-advertise-peer-urls=";
 
     /// <summary>Where a member's pod, or a template, has it that the others find it; null where it does not
@@ -33,7 +36,7 @@ public static class MemberStatefulSet
     {
         var labels = Labels.OfCluster(cluster.Metadata.Name);
         labels[Labels.Member] = member.ToString();
-        var pod = Pod(cluster, image);
+        var pod = Pod(cluster, image, platform);
         var added = InheritedMetadata.OfPods(cluster.Spec);
         var render = TemplateFingerprint(cluster, pod);
         pod.Containers[0].Args = [.. Arguments(cluster, member, ticket, clusterToken), .. pod.Containers[0].Args];
@@ -56,6 +59,8 @@ public static class MemberStatefulSet
             .. RestoreContainer.Volumes(cluster, ticket),
             .. EtcdCopyContainer.Volumes(cluster, ticket),
         ];
+        pod = PodMerge.Of(pod, cluster.Spec.PodTemplate?.Spec);
+        PodMerge.RemoveUnused(pod);
         ClaimVolumes.MountOnce(pod);
         var annotations = new Dictionary<string, string>
         {
@@ -109,8 +114,8 @@ public static class MemberStatefulSet
 
     /// <summary>Names what a cluster's pods are made from: everything that needs a restart to take effect, and nothing
     /// else.</summary>
-    public static string TemplateFingerprint(StoreCluster cluster, string image) =>
-        TemplateFingerprint(cluster, Pod(cluster, image));
+    public static string TemplateFingerprint(StoreCluster cluster, string image, PlatformPolicy? platform = null) =>
+        TemplateFingerprint(cluster, Pod(cluster, image, platform));
 
     /// <summary>Of a pod without its member's own arguments: the ticket changes while a member serves.</summary>
     static string TemplateFingerprint(StoreCluster cluster, V1PodSpec pod)
@@ -132,7 +137,7 @@ public static class MemberStatefulSet
             new V1PodTemplateSpec
             {
                 Metadata = new V1ObjectMeta { Labels = UserLabels.Of(added?.Labels), Annotations = annotations },
-                Spec = pod,
+                Spec = PodMerge.Of(pod, cluster.Spec.PodTemplate?.Spec),
             }
         );
     }
@@ -155,81 +160,49 @@ public static class MemberStatefulSet
         return annotations;
     }
 
-    static V1PodSpec Pod(StoreCluster cluster, string image)
+    /// <summary>Without spec.podTemplate, and without what differs between members.</summary>
+    static V1PodSpec Pod(StoreCluster cluster, string image, PlatformPolicy? platform)
     {
-        var added = cluster.Spec.PodTemplate?.Spec;
+        long? user = platform?.PlatformUsers == true ? null : User;
         return new V1PodSpec
         {
             // The store never talks to Kubernetes: a pod that is broken into holds no token.
             AutomountServiceAccountToken = false,
             EnableServiceLinks = false,
-            ServiceAccountName = added?.ServiceAccountName,
-            TerminationGracePeriodSeconds = added?.TerminationGracePeriodSeconds ?? 60,
-            ImagePullSecrets = added
-                ?.ImagePullSecrets?.Select(secret => new V1LocalObjectReference { Name = secret.Name })
-                .ToList(),
-            SecurityContext = Security(added?.SecurityContext),
-            RuntimeClassName = added?.RuntimeClassName,
-            DnsPolicy = added?.DnsPolicy,
-            DnsConfig = added?.DnsConfig is { } dns
-                ? new V1PodDNSConfig
-                {
-                    Nameservers = dns.Nameservers?.ToList(),
-                    Searches = dns.Searches?.ToList(),
-                    Options = dns
-                        .Options?.Select(option => new V1PodDNSConfigOption
-                        {
-                            Name = option.Name,
-                            Value = option.Value,
-                        })
-                        .ToList(),
-                }
-                : null,
+            TerminationGracePeriodSeconds = 60,
+            SecurityContext = new V1PodSecurityContext
+            {
+                RunAsNonRoot = true,
+                RunAsUser = user,
+                RunAsGroup = user,
+                FsGroup = user,
+                FsGroupChangePolicy = "OnRootMismatch",
+                SeccompProfile = new V1SeccompProfile { Type = "RuntimeDefault" },
+            },
             Affinity = Placement.Affinity(cluster),
             TopologySpreadConstraints = Placement.OverZones(cluster),
-            NodeSelector = UserLabels.Of(added?.NodeSelector),
-            Tolerations = added?.Tolerations is { Count: > 0 } tolerations ? [.. tolerations] : null,
-            PriorityClassName = added?.PriorityClassName,
-            SchedulerName = added?.SchedulerName,
-            InitContainers = added?.InitContainers is { Count: > 0 } init ? [.. HardenedContainer.Of(init)] : null,
             Containers =
             [
                 Container(cluster, image),
                 .. AgentContainer.Build(cluster, image) is { } agent ? [agent] : Array.Empty<V1Container>(),
-                .. HardenedContainer.Of(added?.Sidecars),
             ],
             Volumes =
             [
                 new V1Volume { Name = "tmp", EmptyDir = new V1EmptyDirVolumeSource() },
                 .. MemberTls.SharedVolumes(cluster.Spec),
                 .. AgentContainer.Volumes(cluster),
-                .. added?.Volumes ?? [],
             ],
         };
     }
 
-    /// <param name="wanted">Null for the store's own user. What it leaves open is Kubernetes' choice: OpenShift refuses
-    /// users outside of the namespace's range.</param>
-    static V1PodSecurityContext Security(PodSecuritySpec? wanted) =>
-        new()
-        {
-            RunAsNonRoot = true,
-            RunAsUser = wanted is null ? User : wanted.RunAsUser,
-            RunAsGroup = wanted is null ? User : wanted.RunAsGroup,
-            FsGroup = wanted is null ? User : wanted.FsGroup,
-            FsGroupChangePolicy = "OnRootMismatch",
-            SeccompProfile = new V1SeccompProfile { Type = "RuntimeDefault" },
-        };
-
     static V1Container Container(StoreCluster cluster, string image) =>
         new()
         {
-            Name = "store",
+            Name = Store,
             Image = image,
             ImagePullPolicy = cluster.Spec.ImagePullPolicy,
             Command = ["/app/store"],
             Args = [.. ServerArguments.Of(cluster.Spec, cluster.SmallestVolume), .. MemberTls.Arguments(cluster)],
-            Env = cluster.Spec.PodTemplate?.Spec?.OfStore?.Env,
             // The store's last words reach status.members without a look into its log.
             TerminationMessagePolicy = "FallbackToLogsOnError",
             Ports =
@@ -265,7 +238,6 @@ public static class MemberStatefulSet
                 new V1VolumeMount { Name = "data", MountPath = "/data" },
                 new V1VolumeMount { Name = "tmp", MountPath = "/tmp" },
                 .. MemberTls.Mounts(cluster.Spec),
-                .. cluster.Spec.PodTemplate?.Spec?.OfStore?.VolumeMounts ?? [],
             ],
         };
 

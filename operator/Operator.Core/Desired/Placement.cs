@@ -2,20 +2,15 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>spec.spread and the nodes that spec.podTemplate names, as a pod says them.</summary>
+/// <summary>spec.spread as the scheduling constraints of a pod.</summary>
 static class Placement
 {
     public static V1Affinity? Affinity(StoreCluster cluster)
     {
         var apart = SpreadSpec.Of(cluster.Spec).FirstOrDefault(spread => spread.Key == SpreadSpec.Node);
-        var nodes = cluster.Spec.PodTemplate?.Spec?.Affinity?.NodeAffinity;
-        return apart is null && nodes is null
+        return apart is null
             ? null
-            : new V1Affinity
-            {
-                NodeAffinity = nodes,
-                PodAntiAffinity = apart is null ? null : Apart(cluster, required: apart.Mode == SpreadSpec.Required),
-            };
+            : new V1Affinity { PodAntiAffinity = Apart(cluster, required: apart.Mode == SpreadSpec.Required) };
     }
 
     /// <summary>Preferred by default, so that a cluster of three still starts where there is one node.</summary>

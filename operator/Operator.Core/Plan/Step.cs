@@ -229,7 +229,7 @@ public abstract partial record Step
 
     /// <summary>From here on members are made from the stable spec, until the wanted one is another.</summary>
     /// <param name="Failed">Names what could not serve:
-    /// <see cref="MemberStatefulSet.TemplateFingerprint(StoreCluster, string)"/>.</param>
+    /// <see cref="MemberStatefulSet.TemplateFingerprint(StoreCluster, string, PlatformPolicy)"/>.</param>
     public sealed record RollBack(string Failed, string Why) : Journal
     {
         public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>

@@ -54,6 +54,8 @@ public sealed class CrdTests
         static void Visit(string path, V1JSONSchemaProps schema)
         {
             Assert.True(schema.Type is not null || schema.XKubernetesIntOrString == true, $"{path} has no type");
+            if (path == "spec.podTemplate.spec.")
+                return;
             foreach (var (name, property) in schema.Properties ?? new Dictionary<string, V1JSONSchemaProps>())
             {
                 Assert.True(
@@ -67,6 +69,11 @@ public sealed class CrdTests
                 Assert.Fail("unread items");
         }
     }
+
+    /// <summary>kubectl apply stores the object as JSON in an annotation, and annotations hold at most 256 KiB.</summary>
+    [Fact]
+    public void The_definition_fits_into_the_annotation_of_a_client_side_apply() =>
+        Assert.InRange(CrdBuilder.Build(typeof(StoreCluster)).ToJsonString().Length, 1, 240 << 10);
 
     /// <summary>Who writes a manifest by <c>kubectl explain</c> alone sees what a value looks like.</summary>
     [Fact]

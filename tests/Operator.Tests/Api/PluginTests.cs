@@ -48,13 +48,13 @@ public sealed class PluginTests
             Replicas = 3,
             PodTemplate = new PodTemplateSpec
             {
-                Spec = new PodSpec
+                Spec = new V1PodSpec
                 {
                     Containers =
                     [
                         new V1Container
                         {
-                            Name = PodSpec.Store,
+                            Name = MemberStatefulSet.Store,
                             Env = [new V1EnvVar { Name = "PASSWORD", Value = "hunter2 \"and\" more" }],
                         },
                     ],

@@ -48,7 +48,7 @@ public sealed class ReferenceTests
     /// <summary>What stands below a pod's fields is Kubernetes' own.</summary>
     static void Describe(ReferencePage page, string path, JsonObject schema)
     {
-        if (path.StartsWith("spec.podTemplate.spec.", StringComparison.Ordinal))
+        if (path == "spec.podTemplate.spec")
             return;
         if ((schema["items"] ?? schema["additionalProperties"]) is JsonObject items)
         {

@@ -91,14 +91,6 @@ public sealed class SpecValidationTests
             },
             { "spec.backup.scratchSize", "backup: { target: { volume: { claimName: backups } }, scratchSize: 0 }" },
             {
-                "spec.podTemplate.spec.volumes has backup-scratch",
-                "podTemplate: { spec: { volumes: [{ name: backup-scratch }] } }"
-            },
-            {
-                "spec.podTemplate.spec has a container named backup-agent",
-                "podTemplate: { spec: { containers: [{ name: backup-agent }] } }"
-            },
-            {
                 "spec.tls.client.issuer has selfSigned and provided",
                 "tls: { client: { issuer: { selfSigned: {}, provided: { memberSecretRef: { name: x } } } } }"
             },
@@ -141,14 +133,6 @@ public sealed class SpecValidationTests
                 "bootstrap: { restore: { backupRef: { name: nightly }, clusterID: cafe } }"
             },
             { "spec.bootstrap.restore.backupRef.name", "bootstrap: { restore: { backupRef: { name: Nightly } } }" },
-            {
-                "spec.podTemplate.spec has a container named restore",
-                "podTemplate: { spec: { initContainers: [{ name: restore }] } }"
-            },
-            {
-                "spec.podTemplate.spec has a container named migrate",
-                "podTemplate: { spec: { initContainers: [{ name: migrate, image: x, restartPolicy: Always }] } }"
-            },
             { "spec.spread[0].mode", "spread: [{ key: rack, mode: Maybe }]" },
             { "spec.spread[0].key", "spread: [{ key: \"\" }]" },
             { "spec.spread has \"rack\" twice", "spread: [{ key: rack }, { key: rack }]" },
@@ -177,41 +161,11 @@ public sealed class SpecValidationTests
             },
             { "spec.services.client.ipFamilyPolicy", "services: { client: { ipFamilyPolicy: Both } }" },
             {
-                "spec.podTemplate.metadata.labels.storecluster.io/cluster",
-                "podTemplate: { metadata: { labels: { storecluster.io/cluster: other } } }"
-            },
-            {
-                "spec.podTemplate.metadata.annotations.storecluster.io/render",
-                "podTemplate: { metadata: { annotations: { storecluster.io/render: x } } }"
-            },
-            {
-                "spec.podTemplate.spec.containers has the variable ETCD_NAME",
-                "podTemplate: { spec: { containers: [{ name: store, env: [{ name: ETCD_NAME, value: x }] }] } }"
-            },
-            {
-                "spec.podTemplate.spec.containers sets image",
-                "podTemplate: { spec: { containers: [{ name: store, image: x }] } }"
-            },
-            { "spec.podTemplate.spec.volumes has data", "podTemplate: { spec: { volumes: [{ name: data }] } }" },
-            { "spec.podTemplate.spec", "podTemplate: { spec: { initContainers: [{ name: store }] } }" },
-            {
-                "spec.podTemplate.spec.containers[0] mounts nope, and there is no volume nope",
-                "podTemplate: { spec: { containers: [{ name: a, image: a, volumeMounts: [{ name: nope,"
-                    + " mountPath: /a }] }] } }"
-            },
-            {
-                "spec.podTemplate.spec.containers[0] mounts nope, and there is no volume nope",
-                "podTemplate: { spec: { containers: [{ name: store, volumeMounts: [{ name: nope, mountPath:"
-                    + " /logs }] }] } }"
-            },
-            {
                 "spec.inheritedMetadata.labels.team is \"my shop!\"",
                 "inheritedMetadata: { labels: { team: my shop! } }"
             },
             { "spec.inheritedMetadata.labels has \"my team\"", "inheritedMetadata: { labels: { my team: shop } }" },
             { "spec.inheritedMetadata.annotations has \"a/b/c\"", "inheritedMetadata: { annotations: { a/b/c: x } }" },
-            { "spec.podTemplate.metadata.labels has \"-a\"", "podTemplate: { metadata: { labels: { -a: x } } }" },
-            { "spec.podTemplate.spec.nodeSelector.disk", "podTemplate: { spec: { nodeSelector: { disk: a b } } }" },
             { "spec.services.client.labels.team", "services: { client: { labels: { team: -a } } }" },
             { "spec.services.members.annotations has", "services: { members: { annotations: { A b: x } } }" },
             { "spec.monitoring.labels.release", "monitoring: { labels: { release: a/b } }" },
@@ -222,11 +176,6 @@ public sealed class SpecValidationTests
                 "spec.tls.authorityNotBefore is for selfSigned issuers",
                 "tls: { authorityNotBefore: \"2026-11-27T08:00:00Z\", peer: { issuer: { certManager: {"
                     + " issuerRef: { name: a } } } } }"
-            },
-            { "spec.podTemplate.spec", "podTemplate: { spec: { initContainers: [{ image: x }] } }" },
-            {
-                "spec.podTemplate.spec.terminationGracePeriodSeconds",
-                "podTemplate: { spec: { terminationGracePeriodSeconds: 0 } }"
             },
         };
 

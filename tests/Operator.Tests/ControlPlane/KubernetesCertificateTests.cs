@@ -36,7 +36,7 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
                 },
                 PodTemplate = new PodTemplateSpec
                 {
-                    Spec = new PodSpec
+                    Spec = new V1PodSpec
                     {
                         NodeSelector = new Dictionary<string, string> { ["kubernetes.io/hostname"] = "nowhere" },
                     },

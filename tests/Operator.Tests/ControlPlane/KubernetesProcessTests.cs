@@ -22,7 +22,7 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
             Replicas = 3,
             PodTemplate = new PodTemplateSpec
             {
-                Spec = new PodSpec
+                Spec = new V1PodSpec
                 {
                     NodeSelector = new Dictionary<string, string> { ["kubernetes.io/hostname"] = "nowhere" },
                 },

@@ -124,59 +124,6 @@ public sealed class UnreadableObjectTests
         Assert.Null(ObjectReader.Read<StoreCluster>(cluster.RootElement).Object!.Flaw);
     }
 
-    /// <summary>The schema passes containers and volumes on as they are.</summary>
-    [Theory]
-    [InlineData("""{"containers":[{"name":"a","volumMounts":[]}]}""", "containers[0].volumMounts", "volumeMounts")]
-    [InlineData(
-        """{"containers":[{"name":"a","resources":{"limit":{"cpu":1}}}]}""",
-        "containers[0].resources.limit",
-        "limits"
-    )]
-    [InlineData("""{"volumes":[{"name":"a","emptydir":{}}]}""", "volumes[0].emptydir", "emptyDir")]
-    [InlineData("""{"initContainers":[{"name":"a","img":"a"}]}""", "initContainers[0].img", "image")]
-    public void A_misspelled_field_of_a_pod_is_told_with_the_right_one(string spec, string field, string right)
-    {
-        using var item = JsonDocument.Parse(
-            """{"metadata":{"name":"a"},"spec":{"podTemplate":{"spec":""" + spec + "}}}"
-        );
-        Assert.Equal(
-            $"spec.podTemplate.spec.{field} is no field; did you mean {right}?",
-            ObjectReader.Read<StoreCluster>(item.RootElement).Object!.Flaw
-        );
-    }
-
-    [Fact]
-    public void Every_field_that_a_pod_has_is_known()
-    {
-        using var item = JsonDocument.Parse(
-            """
-            {
-              "metadata":{"name":"a"},
-              "spec":{"podTemplate":{
-                "metadata":{"labels":{"any":"a"}},
-                "spec":{
-                  "containers":[{
-                    "name":"a",
-                    "image":"a",
-                    "resources":{"limits":{"memory":"1Gi"}},
-                    "livenessProbe":{"httpGet":{"port":"http","path":"/"}},
-                    "env":[{"name":"a","valueFrom":{"fieldRef":{"fieldPath":"a"}}}]
-                  }],
-                  "volumes":[
-                    {"name":"a","emptyDir":{"sizeLimit":"1Gi"}},
-                    {"name":"b","ephemeral":{"volumeClaimTemplate":{
-                      "metadata":{"labels":{"a":"b"}},
-                      "spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}
-                    }}}
-                  ]
-                }
-              }}
-            }
-            """
-        );
-        Assert.Null(ObjectReader.Read<StoreCluster>(item.RootElement).Object!.Flaw);
-    }
-
     [Theory]
     [InlineData("annotations", """{"a":"LONG"}""")]
     [InlineData("labels", """{"a":"LONG"}""")]
@@ -312,7 +259,7 @@ public sealed class UnreadableObjectTests
             Image = "beside",
             Args = [new string('\'', quotes)],
         };
-        return new PodTemplateSpec { Spec = new PodSpec { Containers = [beside] } };
+        return new PodTemplateSpec { Spec = new V1PodSpec { Containers = [beside] } };
     }
 
     [Fact]

@@ -193,7 +193,7 @@ public sealed class MissingSecretTests
             },
             PodTemplate = new PodTemplateSpec
             {
-                Spec = new PodSpec { ImagePullSecrets = [new LocalReference { Name = "registry" }] },
+                Spec = new V1PodSpec { ImagePullSecrets = [new() { Name = "registry" }] },
             },
         };
 

@@ -542,7 +542,7 @@ public sealed class PeopleTests
             },
             PodTemplate = new PodTemplateSpec
             {
-                Spec = new PodSpec { Volumes = [new V1Volume { Name = "own", EmptyDir = new() }] },
+                Spec = new V1PodSpec { Volumes = [new V1Volume { Name = "own", EmptyDir = new() }] },
             },
         };
         var template = MemberStatefulSet
@@ -598,46 +598,6 @@ public sealed class PeopleTests
             set.Spec.Template.Spec.Containers[0]
                 .Args.SingleOrDefault(argument => argument.StartsWith("--quota", StringComparison.Ordinal))
         );
-    }
-
-    [Fact]
-    public void OpenShift_gives_each_namespace_its_own_user_ids()
-    {
-        var spec = Scenario.Spec(1) with
-        {
-            PodTemplate = new PodTemplateSpec { Spec = new PodSpec { SecurityContext = new PodSecuritySpec() } },
-        };
-        var pod = MemberStatefulSet
-            .Build(
-                new World().Spec(_ => spec).Cluster(),
-                new MemberName(Orders, 1),
-                Ticket.Form(new MemberName(Orders, 1), World.Namespace),
-                "token",
-                World.Image
-            )
-            .Spec.Template.Spec;
-        Assert.Equal(
-            (true, null, null),
-            (pod.SecurityContext.RunAsNonRoot, pod.SecurityContext.RunAsUser, pod.SecurityContext.FsGroup)
-        );
-    }
-
-    [Fact]
-    public void The_operator_was_told_that_the_platform_chooses_users()
-    {
-        var limits = new PlatformPolicy { PlatformUsers = true };
-        var wanted = new PodSecuritySpec { RunAsUser = 7 };
-        var cluster = new World().Cluster();
-        Assert.Equal(new PodSecuritySpec(), limits.Fit(cluster).Spec.PodTemplate!.Spec!.SecurityContext);
-        var own = cluster with
-        {
-            Spec = cluster.Spec with
-            {
-                PodTemplate = new PodTemplateSpec { Spec = new PodSpec { SecurityContext = wanted } },
-            },
-        };
-        Assert.Equal(wanted, limits.Fit(own).Spec.PodTemplate!.Spec!.SecurityContext);
-        Assert.Null(new PlatformPolicy().Fit(cluster).Spec.PodTemplate);
     }
 
     static Simulation Serving(StoreClusterSpec spec)

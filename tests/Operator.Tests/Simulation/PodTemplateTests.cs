@@ -38,7 +38,7 @@ public sealed class PodTemplateTests
     public void A_variable_may_be_a_field_of_the_pod_and_then_a_text()
     {
         static StoreClusterSpec Variable(V1EnvVar variable) =>
-            With(new PodSpec { Containers = [new V1Container { Name = PodSpec.Store, Env = [variable] }] });
+            With(new V1PodSpec { Containers = [new V1Container { Name = MemberStatefulSet.Store, Env = [variable] }] });
         Change(
             Variable(
                 new V1EnvVar
@@ -82,7 +82,7 @@ public sealed class PodTemplateTests
                 sidecar.LivenessProbe = new V1Probe();
             else
                 sidecar.ReadinessProbe = new V1Probe();
-            simulation.Apply(Scenario.Cluster, With(new PodSpec { Containers = [sidecar] }));
+            simulation.Apply(Scenario.Cluster, With(new V1PodSpec { Containers = [sidecar] }));
             simulation.Run(TimeSpan.FromMinutes(2));
             var ready = simulation.Cluster(Scenario.Cluster).Status!.Conditions!.Single(one => one.Type == "Ready");
             Assert.Contains($"spec.containers[1].{wrong}", ready.Message, StringComparison.Ordinal);
@@ -104,7 +104,7 @@ public sealed class PodTemplateTests
 
     static StoreClusterSpec Sidecar(V1Volume volume, V1Probe? probe) =>
         With(
-            new PodSpec
+            new V1PodSpec
             {
                 Volumes = [volume],
                 Containers =
@@ -120,7 +120,7 @@ public sealed class PodTemplateTests
             }
         );
 
-    static StoreClusterSpec With(PodSpec pod) =>
+    static StoreClusterSpec With(V1PodSpec pod) =>
         Scenario.Spec(1) with
         {
             PodTemplate = new PodTemplateSpec { Spec = pod },

@@ -7,13 +7,16 @@ namespace Operator.Tests;
 /// needs a word that fits it; a field that has none fails a test.</summary>
 static class FieldValues
 {
-    /// <summary>Parts of Kubernetes' own objects, which the schema passes on as they are.</summary>
-    static readonly Dictionary<string, string> Examples = new(StringComparer.Ordinal)
-    {
-        ["volumes"] = """{"name":"scratch","emptyDir":{}}""",
-        ["initContainers"] = """{"name":"before","image":"localhost/before:1"}""",
-        ["containers"] = """{"name":"beside","image":"localhost/beside:1"}""",
-    };
+    static readonly string[] PodSpecs =
+    [
+        "{}",
+        """{"volumes":[{"name":"scratch","emptyDir":{}}]}""",
+        """{"initContainers":[{"name":"before","image":"localhost/before:1"}]}""",
+        """{"containers":[{"name":"beside","image":"localhost/beside:1"}]}""",
+        """{"containers":[{"name":"store","env":[{"name":"TZ","value":"UTC"}]},{"name":"backup-agent"}]}""",
+        """{"nodeSelector":{"team":"payments"},"tolerations":[{"key":"dedicated","operator":"Exists"}]}""",
+        """{"securityContext":{"runAsUser":1000},"terminationGracePeriodSeconds":90}""",
+    ];
 
     /// <summary>Lists of words that no pattern describes, but the operator's rules.</summary>
     static readonly Dictionary<string, string> ListExamples = new(StringComparer.Ordinal)
@@ -76,9 +79,9 @@ static class FieldValues
             ],
             "string" => [.. Words(schema).Select(text => JsonValue.Create(text))],
             "array" => [.. Lists(name, schema)],
+            "object" when name == "spec" => [.. PodSpecs.Select(example => JsonNode.Parse(example)!)],
             "object" when schema["properties"] is JsonObject => [Smallest(schema), .. Larger(name, schema)],
             "object" when schema["additionalProperties"] is JsonObject entry => [.. Maps(name, entry)],
-            "object" when Examples.TryGetValue(name, out var example) => [JsonNode.Parse(example)!],
             _ => [],
         };
     }

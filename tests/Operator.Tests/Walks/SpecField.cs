@@ -13,7 +13,10 @@ sealed record SpecField(IReadOnlyList<string> Path, JsonObject Schema)
 
     /// <summary>Fields that hold a value of their own: a scalar, a list, a map.</summary>
     public static IReadOnlyList<SpecField> Leaves { get; } =
-    [.. All.Where(field => !field.Schema.ContainsKey("properties"))];
+    [.. All.Where(field => field.IsPodSpec || !field.Schema.ContainsKey("properties"))];
+
+    /// <summary>Kubernetes' PodSpec counts as one value: its schema does not say which values are valid.</summary>
+    public bool IsPodSpec => Path is ["podTemplate", "spec"];
 
     /// <summary>A copy of the spec with this field at this value; absent when it is null. Objects on the way are made,
     /// with what they require.</summary>
@@ -46,9 +49,10 @@ sealed record SpecField(IReadOnlyList<string> Path, JsonObject Schema)
         foreach (var (name, property) in StructuralSchema.Properties(schema))
         {
             IReadOnlyList<string> below = [.. path, name];
-            yield return new SpecField(below, property);
-            foreach (var field in Below(property, below))
-                yield return field;
+            var field = new SpecField(below, property);
+            yield return field;
+            foreach (var nested in field.IsPodSpec ? [] : Below(property, below))
+                yield return nested;
         }
     }
 }
