@@ -66,8 +66,7 @@ static class ObjectReader
         return own is StoreCluster cluster
             ? read with
             {
-                Object = (T)
-                    (object)(cluster with { Status = cluster.Status?.Bounded() }),
+                Object = (T)(object)(cluster with { Status = cluster.Status?.Bounded() }),
             }
             : read;
     }

@@ -105,7 +105,14 @@ static class Rollback
     public static bool FollowsVolumes(ClusterView view) =>
         !IsInForce(view)
         && Wanted(view)
-            != MemberStatefulSet.TemplateFingerprint(Sized(view) with { SmallestVolume = null }, view.Image, view.Platform);
+            != MemberStatefulSet.TemplateFingerprint(
+                Sized(view) with
+                {
+                    SmallestVolume = null,
+                },
+                view.Image,
+                view.Platform
+            );
 
     /// <summary>Whether the spec as it is now has failed and members are made from the stable one.</summary>
     public static bool IsInForce(ClusterView view) =>
@@ -167,7 +174,8 @@ static class Rollback
         };
     }
 
-    static string Wanted(ClusterView view) => MemberStatefulSet.TemplateFingerprint(Sized(view), view.Image, view.Platform);
+    static string Wanted(ClusterView view) =>
+        MemberStatefulSet.TemplateFingerprint(Sized(view), view.Image, view.Platform);
 
     /// <summary>What pods are made from, as status keeps it.</summary>
     public static string PodsOf(StoreClusterSpec spec) =>

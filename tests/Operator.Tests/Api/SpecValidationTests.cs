@@ -193,13 +193,10 @@ public sealed class SpecValidationTests
     public void Several_mistakes_are_told_at_once()
     {
         var error = SpecValidation.Check(
-            Read(
-                "{ resources: { requests: { cpu: 2 }, limits: { cpu: 1 } }, podTemplate: { spec: { volumes: [{"
-                    + " name: data }] } } }"
-            )
+            Read("{ resources: { requests: { cpu: 2 }, limits: { cpu: 1 } }, server: { extraArgs: [--name=a] } }")
         );
         Assert.StartsWith("2 mistakes: (1) spec.resources.requests.cpu (2) is more than", error);
-        Assert.Contains("; (2) spec.podTemplate.spec.volumes has data", error);
+        Assert.Contains("; (2) spec.server.extraArgs has --name", error);
     }
 
     [Theory]

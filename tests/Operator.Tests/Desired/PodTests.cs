@@ -15,7 +15,9 @@ public sealed class PodTests
     [Fact]
     public void A_partial_security_context_keeps_the_default_user_and_volume_group()
     {
-        var context = Pod("securityContext: {runAsNonRoot: true, runAsUser: 7, supplementalGroups: [9]}").SecurityContext;
+        var context = Pod(
+            "securityContext: {runAsNonRoot: true, runAsUser: 7, supplementalGroups: [9]}"
+        ).SecurityContext;
         Assert.Equal((7, 1654, 1654), (context.RunAsUser, context.RunAsGroup, context.FsGroup));
         Assert.Equal([9], context.SupplementalGroups);
         Assert.Equal("RuntimeDefault", context.SeccompProfile.Type);
@@ -32,7 +34,9 @@ public sealed class PodTests
     [Fact]
     public void Fields_that_the_operator_does_not_set_are_passed_on()
     {
-        var pod = Pod("hostAliases: [{ip: 192.0.2.1, hostnames: [a]}], shareProcessNamespace: true, dnsPolicy: Default");
+        var pod = Pod(
+            "hostAliases: [{ip: 192.0.2.1, hostnames: [a]}], shareProcessNamespace: true, dnsPolicy: Default"
+        );
         Assert.Equal(("192.0.2.1", true, "Default"), (pod.HostAliases[0].Ip, pod.ShareProcessNamespace, pod.DnsPolicy));
     }
 
@@ -82,7 +86,10 @@ public sealed class PodTests
     [InlineData("{name: proxy, image: a, restartPolicy: Always}", "restore proxy")]
     [InlineData("{name: proxy, image: a, restartPolicy: Always}, {name: restore}", "proxy restore")]
     public void Init_containers_run_after_the_operators_unless_the_template_orders_them(string entries, string order) =>
-        Assert.Equal(order.Split(' '), Pod($"initContainers: [{entries}]", WithBackups).InitContainers.Select(c => c.Name));
+        Assert.Equal(
+            order.Split(' '),
+            Pod($"initContainers: [{entries}]", WithBackups).InitContainers.Select(c => c.Name)
+        );
 
     [Fact]
     public void A_volume_is_replaced_and_not_mixed_with_the_operators()
