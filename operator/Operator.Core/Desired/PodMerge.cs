@@ -39,7 +39,7 @@ static class PodMerge
         if (template is null)
             return own;
         var pod = Merge("spec", Json(own), Json(template)).Deserialize<V1PodSpec>(GuardedJson.Options)!;
-        // The restricted Pod Security Standard requires these of every container; pod-level settings cannot supply them.
+        // The restricted Pod Security Standard requires these of every container; they have no pod-level field.
         if (pod.SecurityContext.RunAsNonRoot == true)
             foreach (var container in pod.Containers.Concat(pod.InitContainers ?? []))
                 container.SecurityContext ??= new V1SecurityContext

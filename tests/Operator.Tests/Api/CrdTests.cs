@@ -70,7 +70,7 @@ public sealed class CrdTests
         }
     }
 
-    /// <summary>kubectl apply stores the object as JSON in an annotation, and annotations hold at most 256 KiB.</summary>
+    /// <summary>kubectl apply stores the object as JSON in an annotation, which holds at most 256 KiB.</summary>
     [Fact]
     public void The_definition_fits_into_the_annotation_of_a_client_side_apply() =>
         Assert.InRange(CrdBuilder.Build(typeof(StoreCluster)).ToJsonString().Length, 1, 240 << 10);

@@ -138,7 +138,8 @@ public sealed class PodTests
     [Theory]
     [InlineData(WithBackups + ", auth: {rootSecretRef: {name: root}}, tls: {client: {}, peer: {}}")]
     [InlineData(
-        "bootstrap: {restore: {snapshot: {url: 'https://a/b', credentialsSecretRef: {name: a}, caSecretRef: {name: a}}}}"
+        "bootstrap: {restore: {snapshot: {url: 'https://a/b',"
+            + " credentialsSecretRef: {name: a}, caSecretRef: {name: a}}}}"
     )]
     [InlineData("bootstrap: {etcd: {endpoints: ['https://a:2379'], credentialsSecretRef: {name: a}}}")]
     public void Every_volume_of_the_operator_is_reserved_or_scratch_space(string spec) =>
