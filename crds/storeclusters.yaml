@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: ba9ce1763d3980af
+    storecluster.io/schema-hash: a0d0f6bf7a216733
 spec:
   group: storecluster.io
   names:
@@ -850,10 +850,13 @@ spec:
                       properties:
                         mode:
                           type: string
-                          description: "Mutual demands a certificate of each client, also of those with a password; with Server only the members show one. For clients with passwords alone choose Server. One of: Mutual, Server. Default: Mutual."
+                          description: "Mutual requires a certificate from every client. Server encrypts, but requests no client certificate. Plaintext does neither. Permissive serves both Server and Plaintext clients on the same port; use it to turn TLS on or off without downtime. A change causes a rolling update. One of: Mutual, Server, Permissive, Plaintext. Default: Mutual."
+                          default: Mutual
                           enum:
                             - Mutual
                             - Server
+                            - Permissive
+                            - Plaintext
                         issuer:
                           type: object
                           properties:
@@ -863,19 +866,19 @@ spec:
                                 validityHours:
                                   type: integer
                                   format: int32
-                                  description: "Life of a certificate. It is renewed after two thirds of it, without a restart. Default: 2160."
+                                  description: "Lifetime of a certificate. It is renewed after two thirds of it, without a restart. Default: 2160."
                                   minimum: 1
                                   maximum: 876000
-                                authorityValidityHours:
+                                caValidityHours:
                                   type: integer
                                   format: int32
-                                  description: "Life of the authority. It is replaced after two thirds of it, without a restart. Default: 43800."
+                                  description: "Lifetime of the CA. Its rotation starts after two thirds of it, and restarts no member. Default: 43800."
                                   minimum: 1
                                   maximum: 876000
                               x-kubernetes-validations:
-                                - rule: "(has(self.authorityValidityHours) ? self.authorityValidityHours : 43800) >= 3 * (has(self.validityHours) ? self.validityHours : 2160)"
-                                  message: "selfSigned.authorityValidityHours must be at least three times validityHours: an authority is replaced after two thirds of its life"
-                              description: The operator keeps an authority of this cluster's own and signs with it.
+                                - rule: "(has(self.caValidityHours) ? self.caValidityHours : 43800) >= 3 * (has(self.validityHours) ? self.validityHours : 2160)"
+                                  message: selfSigned.caValidityHours must be at least three times validityHours, because a CA is rotated after two thirds of its lifetime
+                              description: The operator creates a CA for this cluster and issues the certificates.
                             provided:
                               type: object
                               properties:
@@ -954,11 +957,15 @@ spec:
                               description: "cert-manager signs: the operator makes a Certificate for each member, for itself and for applications, and cert-manager keeps their Secrets. Replacing the authority itself, with an overlap, is its issuer's concern."
                           x-kubernetes-validations:
                             - rule: "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1"
-                              message: "tls issuer names one source of certificates: selfSigned, provided or certManager. Where none was named it began as selfSigned, and that cannot be changed: make another StoreCluster and move the data there with etcdctl snapshot or make-mirror"
-                          description: "Where the certificates come from. It cannot be changed later. Default: {\"selfSigned\":{}}."
-                          default:
-                            selfSigned: {}
-                      description: TLS between clients and members. In clear when absent; that cannot be changed later.
+                              message: an issuer needs exactly one of selfSigned, provided and certManager
+                          description: "Where the certificates come from. Its kind can change only from selfSigned, while the mode is Plaintext. Default: {\"selfSigned\":{}}."
+                      x-kubernetes-validations:
+                        - rule: "self.mode == 'Permissive' || oldSelf.mode == 'Permissive' || (self.mode == 'Plaintext') == (oldSelf.mode == 'Plaintext')"
+                          message: "this change of tls.client.mode would disconnect all clients: set it to Permissive first, which serves plaintext and TLS, then switch the clients, then set the final mode"
+                        - rule: "((has(self.issuer) && has(self.issuer.provided)) == (has(oldSelf.issuer) && has(oldSelf.issuer.provided)) && (has(self.issuer) && has(self.issuer.certManager)) == (has(oldSelf.issuer) && has(oldSelf.issuer.certManager))) || (oldSelf.mode == 'Plaintext' && (!has(oldSelf.issuer) || has(oldSelf.issuer.selfSigned)))"
+                          message: the kind of tls.client.issuer can change only from selfSigned, and only while the mode is Plaintext
+                      description: "TLS between clients and members. Default: {}."
+                      default: {}
                     peer:
                       type: object
                       properties:
@@ -971,19 +978,19 @@ spec:
                                 validityHours:
                                   type: integer
                                   format: int32
-                                  description: "Life of a certificate. It is renewed after two thirds of it, without a restart. Default: 2160."
+                                  description: "Lifetime of a certificate. It is renewed after two thirds of it, without a restart. Default: 2160."
                                   minimum: 1
                                   maximum: 876000
-                                authorityValidityHours:
+                                caValidityHours:
                                   type: integer
                                   format: int32
-                                  description: "Life of the authority. It is replaced after two thirds of it, without a restart. Default: 43800."
+                                  description: "Lifetime of the CA. Its rotation starts after two thirds of it, and restarts no member. Default: 43800."
                                   minimum: 1
                                   maximum: 876000
                               x-kubernetes-validations:
-                                - rule: "(has(self.authorityValidityHours) ? self.authorityValidityHours : 43800) >= 3 * (has(self.validityHours) ? self.validityHours : 2160)"
-                                  message: "selfSigned.authorityValidityHours must be at least three times validityHours: an authority is replaced after two thirds of its life"
-                              description: The operator keeps an authority of this cluster's own and signs with it.
+                                - rule: "(has(self.caValidityHours) ? self.caValidityHours : 43800) >= 3 * (has(self.validityHours) ? self.validityHours : 2160)"
+                                  message: selfSigned.caValidityHours must be at least three times validityHours, because a CA is rotated after two thirds of its lifetime
+                              description: The operator creates a CA for this cluster and issues the certificates.
                             provided:
                               type: object
                               properties:
@@ -1062,39 +1069,40 @@ spec:
                               description: "cert-manager signs: the operator makes a Certificate for each member, for itself and for applications, and cert-manager keeps their Secrets. Replacing the authority itself, with an overlap, is its issuer's concern."
                           x-kubernetes-validations:
                             - rule: "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1"
-                              message: "tls issuer names one source of certificates: selfSigned, provided or certManager. Where none was named it began as selfSigned, and that cannot be changed: make another StoreCluster and move the data there with etcdctl snapshot or make-mirror"
-                          description: "Where the certificates come from. It cannot be changed later. Default: {\"selfSigned\":{}}."
-                          default:
-                            selfSigned: {}
-                      description: TLS between members, which show their certificates to one another. In clear when absent; that cannot be changed later.
+                              message: an issuer needs exactly one of selfSigned, provided and certManager
+                          description: "Where the certificates come from. Its kind is immutable. Default: {\"selfSigned\":{}}."
+                      x-kubernetes-validations:
+                        - rule: "((has(self.issuer) && has(self.issuer.provided)) == (has(oldSelf.issuer) && has(oldSelf.issuer.provided)) && (has(self.issuer) && has(self.issuer.certManager)) == (has(oldSelf.issuer) && has(oldSelf.issuer.certManager)))"
+                          message: "the kind of tls.peer.issuer is immutable: create another StoreCluster, and migrate the data to it"
+                      description: "TLS between members, which is always mutual. Default: {}."
+                      default: {}
                     extraSANs:
                       type: array
                       items:
                         type: string
                         maxLength: 4096
-                      description: More DNS names and addresses that clients reach members by. That of a load balancer in front of all members, such as store.example.com, has to be here. More can be added at any time, and nobody is restarted. For issuers that the operator asks for certificates.
+                      description: Additional DNS names and IP addresses for the server certificates, such as store.example.com for a load balancer. Changing them restarts no member. Ignored for provided certificates.
                       x-kubernetes-list-type: set
                       maxItems: 64
-                    authorityNotBefore:
+                    rotateCABefore:
                       type: string
-                      description: "A moment, such as 2026-11-27T08:00:00Z. A self-signed authority from before it is replaced, with all its certificates, one overlapping step at a time; one from after it stays."
+                      description: "A time, such as 2026-11-27T08:00:00Z. Self-signed CAs that were created before it are rotated, together with their certificates."
                       pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$"
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$')"
                           message: "write it like 2026-11-27T20:34:00Z"
                       maxLength: 33
-                    overlapSeconds:
+                    caOverlapSeconds:
                       type: integer
                       format: int32
-                      description: "How long applications have, while an authority is replaced, to read the trusted authorities and their new certificate from their Secret. Default: 300."
+                      description: "How long clients that know only the old self-signed client CA keep working after its rotation starts. The overlap ends earlier if you confirm the rotation, or if the old CA is about to expire. Default: 15552000."
                       minimum: 0
-                      maximum: 2592000
+                      maximum: 999999999
                   x-kubernetes-validations:
-                    - rule: "has(self.client) || has(self.peer)"
-                      message: tls needs client, peer or both; leave tls out for a cluster in clear
-                    - rule: "!has(self.authorityNotBefore) || (has(self.client) && (!has(self.client.issuer) || has(self.client.issuer.selfSigned))) || (has(self.peer) && (!has(self.peer.issuer) || has(self.peer.issuer.selfSigned)))"
-                      message: "tls.authorityNotBefore is for selfSigned issuers: leave it out, and replace the authority where your certificates are signed"
-                  description: Encryption and certificates. Everything is in clear when absent.
+                    - rule: "!has(self.rotateCABefore) || !has(self.client.issuer) || has(self.client.issuer.selfSigned) || !has(self.peer.issuer) || has(self.peer.issuer.selfSigned)"
+                      message: "tls.rotateCABefore applies only to selfSigned issuers: remove it, and rotate the CA at your issuer"
+                  description: "Encryption and certificates. By default, clients and members use mTLS with self-signed CAs. Default: {}."
+                  default: {}
                 backup:
                   type: object
                   properties:
@@ -4336,10 +4344,6 @@ spec:
                       description: "A Kubernetes PodSpec, such as nodeSelector: {disk: ssd}; see kubectl explain pod.spec. It is merged over the operator's like a strategic merge patch. The containers store and backup-agent and the init containers restore and migrate are the operator's: an entry with such a name changes that container, except for its image, command and args. Other entries are added."
                   description: A pod template, as in a StatefulSet, that is merged over the members' pods.
               x-kubernetes-validations:
-                - rule: "(has(self.tls) && has(self.tls.client)) == (has(oldSelf.tls) && has(oldSelf.tls.client))"
-                  message: "tls.client cannot be added or taken away: make another StoreCluster and move the data there with etcdctl snapshot or make-mirror"
-                - rule: "(has(self.tls) && has(self.tls.peer)) == (has(oldSelf.tls) && has(oldSelf.tls.peer))"
-                  message: "tls.peer cannot be added or taken away: make another StoreCluster and move the data there with etcdctl snapshot or make-mirror"
                 - rule: "!has(self.version) || !has(self.image) || !self.image.matches(':[^/]+$') || (self.image + '@').contains(':' + self.version + '@') || (has(oldSelf.version) && self.version == oldSelf.version && has(oldSelf.image) && self.image == oldSelf.image)"
                   message: "version does nothing beside an image with a tag or digest of its own: leave one of them out"
               description: What is wanted. The operator never writes here.
@@ -4504,95 +4508,76 @@ spec:
                 tls:
                   type: object
                   properties:
-                    client:
+                    nextRenewal:
                       type: object
                       properties:
-                        issuer:
+                        secretName:
                           type: string
-                          description: Where its certificates come from.
-                        rotation:
-                          type: object
-                          properties:
-                            phase:
-                              type: string
-                              description: Announcing (everybody learns to trust the next authority), Reissuing (everybody gets a certificate of it) or Retiring (the old one is trusted no more).
-                            replaces:
-                              type: string
-                              description: Key id of the authority that goes.
-                            reason:
-                              type: string
-                              description: Why it is replaced.
-                            startTime:
-                              type: string
-                              format: date-time
-                              description: When it began.
-                          required:
-                            - phase
-                            - replaces
-                          description: The replacement of the authority under way. Each phase is written here before its first effect.
+                          description: The Secret that contains it.
+                        notAfter:
+                          type: string
+                          format: date-time
+                          description: When it expires.
+                        renewalTime:
+                          type: string
+                          format: date-time
+                          description: "When it is due for renewal: after two thirds of its lifetime."
                       required:
-                        - issuer
-                      description: How clients reach members; absent when in clear. Latched before the first object is made.
-                    peer:
+                        - secretName
+                        - notAfter
+                        - renewalTime
+                      description: The certificate or CA that has to be renewed next.
+                    loaded:
+                      type: string
+                      description: Fingerprints of the certificates that members have presented. It saves the operator further handshakes.
+                    clientCARotation:
                       type: object
                       properties:
-                        issuer:
+                        phase:
                           type: string
-                          description: Where its certificates come from.
-                        rotation:
-                          type: object
-                          properties:
-                            phase:
-                              type: string
-                              description: Announcing (everybody learns to trust the next authority), Reissuing (everybody gets a certificate of it) or Retiring (the old one is trusted no more).
-                            replaces:
-                              type: string
-                              description: Key id of the authority that goes.
-                            reason:
-                              type: string
-                              description: Why it is replaced.
-                            startTime:
-                              type: string
-                              format: date-time
-                              description: When it began.
-                          required:
-                            - phase
-                            - replaces
-                          description: The replacement of the authority under way. Each phase is written here before its first effect.
+                          description: Announcing (members start to trust the new CA), WaitingForClients (clients can use either CA), Reissuing (members get certificates from the new CA) or Retiring (the old CA is removed).
+                        replaces:
+                          type: string
+                          description: Key ID of the old CA. Confirm the rotation with this value in storecluster.io/confirm-ca-rotation.
+                        reason:
+                          type: string
+                          description: Why the CA is rotated.
+                        startTime:
+                          type: string
+                          format: date-time
+                          description: When the rotation started.
+                        overlapEndTime:
+                          type: string
+                          format: date-time
+                          description: "In WaitingForClients: when the rotation continues without confirmation."
                       required:
-                        - issuer
-                      description: How members reach one another; absent when in clear. Latched before the first object is made.
-                    certificates:
-                      type: array
-                      items:
-                        type: object
-                        properties:
-                          name:
-                            type: string
-                            description: Name of the Secret that holds it.
-                          serial:
-                            type: string
-                            description: Its serial number (hexadecimal).
-                          notAfter:
-                            type: string
-                            format: date-time
-                            description: When it expires.
-                          renewalTime:
-                            type: string
-                            format: date-time
-                            description: "When it is renewed: after two thirds of its life."
-                          loaded:
-                            type: boolean
-                            description: "Of a member's certificate: whether the member was seen to show it."
-                        required:
-                          - name
-                          - serial
-                          - notAfter
-                          - renewalTime
-                      description: Every certificate that the cluster uses.
-                      x-kubernetes-list-type: map
-                      x-kubernetes-list-map-keys:
-                        - name
+                        - phase
+                        - replaces
+                      description: The rotation of the client CA, while one is in progress.
+                    peerCARotation:
+                      type: object
+                      properties:
+                        phase:
+                          type: string
+                          description: Announcing (members start to trust the new CA), WaitingForClients (clients can use either CA), Reissuing (members get certificates from the new CA) or Retiring (the old CA is removed).
+                        replaces:
+                          type: string
+                          description: Key ID of the old CA. Confirm the rotation with this value in storecluster.io/confirm-ca-rotation.
+                        reason:
+                          type: string
+                          description: Why the CA is rotated.
+                        startTime:
+                          type: string
+                          format: date-time
+                          description: When the rotation started.
+                        overlapEndTime:
+                          type: string
+                          format: date-time
+                          description: "In WaitingForClients: when the rotation continues without confirmation."
+                      required:
+                        - phase
+                        - replaces
+                      description: The rotation of the peer CA, while one is in progress.
                   description: What is encrypted, and the certificates.
                 backup:
                   type: object

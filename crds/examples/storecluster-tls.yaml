@@ -14,4 +14,4 @@ spec:
       mode: Mutual
     peer: {}
     # Authorities from before this moment are replaced, with every certificate, and without a restart.
-    authorityNotBefore: "2026-11-27T08:00:00Z"
+    rotateCABefore: "2026-11-27T08:00:00Z"

@@ -211,15 +211,9 @@ sealed class MemberBuilder(int number)
     Ticket Held(StoreCluster cluster, Membership? membership) =>
         Ticket switch
         {
-            TicketKind.Form => Core.Ticket.Form(Name(cluster), World.Namespace, Scheme(cluster)),
-            TicketKind.Join when membership is not null => Core.Ticket.Join(
-                membership,
-                World.Namespace,
-                Scheme(cluster)
-            ),
+            TicketKind.Form => Core.Ticket.Form(Name(cluster), World.Namespace),
+            TicketKind.Join when membership is not null => Core.Ticket.Join(membership, World.Namespace),
             TicketKind.Join => new Ticket(TicketKind.Join, "unread"),
-            _ => Core.Ticket.Sealed(Name(cluster), World.Namespace, Scheme(cluster)),
+            _ => Core.Ticket.Sealed(Name(cluster), World.Namespace),
         };
-
-    static string Scheme(StoreCluster cluster) => cluster.Spec.Scheme(TlsSide.Peer);
 }

@@ -27,6 +27,7 @@ sealed class World
     readonly Dictionary<MemberName, AgentReport> agents = [];
     readonly Dictionary<string, V1Secret> given = [];
     string? secretsRefused;
+    bool certificates = true;
     StoreBackup? restoreBackup;
     StoreRestore? approved;
 
@@ -53,6 +54,9 @@ sealed class World
     public World NoServices() => With(() => services = false);
 
     public World DefaultImage(string image) => With(() => this.image = image);
+
+    /// <summary>By default, the self-signed CAs and certificates exist, and members present them.</summary>
+    public World NoCertificates() => With(() => certificates = false);
 
     public World Secret(V1Secret secret) => With(() => secrets.Add(secret));
 
@@ -190,6 +194,8 @@ sealed class World
                 .Values.Where(member => member.Answers)
                 .ToDictionary(member => new MemberName(name, member.Number), member => member.Report()),
         };
+        if (certificates && status?.ClusterToken is not null)
+            view = IssuedCertificates.AddTo(view);
         // Kubernetes would make the wanted pods. An invalid spec has none.
         return SpecValidation.Check(cluster) is null
             ? view with

@@ -9,7 +9,7 @@ static class CertificateSecretMaker
     /// <summary>A new authority, alone or beside the one that it is to replace.</summary>
     public static V1Secret Authority(ClusterView view, Step.MintAuthority mint)
     {
-        var name = $"{view.Namespace}/{view.Name} {mint.Side.Word()} authority";
+        var name = $"{view.Namespace}/{view.Name} {mint.Side.Word()} CA";
         var made = CertificateSigner.Authority(name, Lifetime.OfAuthority(view.Spec, mint.Side), view.ObservedAt);
         var authority = mint.Beside is { } beside
             ? beside with
@@ -22,14 +22,14 @@ static class CertificateSecretMaker
 
     public static V1Secret Leaf(ClusterView view, Step.IssueCertificate issue)
     {
-        var (wanted, authority) = (issue.Wanted, issue.Authority);
+        var wanted = issue.Wanted;
         var (pem, key) = CertificateSigner.Leaf(
-            authority.Signer,
+            issue.Signer,
             wanted.CommonName,
             wanted.Names,
             Lifetime.OfLeaf(view.Spec, wanted.Side),
             view.ObservedAt
         );
-        return CertificateSecret.OfLeaf(view.Cluster, wanted.Secret, pem, key, authority.Bundle, view.ObservedAt);
+        return CertificateSecret.OfLeaf(view.Cluster, wanted.Secret, pem, key, issue.Bundle, view.ObservedAt);
     }
 }

@@ -17,8 +17,6 @@ sealed class CertificateSecrets(KubeApi api)
     /// <summary>The view with what was read, or with why it could not be.</summary>
     public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
     {
-        if (view.Spec.Tls is null)
-            return view;
         var answer = await api.ListAsync<V1Secret>(
             view.Namespace,
             $"{Labels.Cluster}={view.Name}",
@@ -73,7 +71,7 @@ sealed class CertificateSecrets(KubeApi api)
 
     async Task<ClusterView> AddManagedAsync(ClusterView view, CancellationToken cancellation)
     {
-        if (view.Spec.WithTls().All(side => view.Spec.Issuer(side)!.CertManager is null))
+        if (TlsSides.All.All(side => view.Spec.Issuer(side).CertManager is null))
             return view;
         var answer = await api.ListAsync<ManagedCertificate>(
             view.Namespace,

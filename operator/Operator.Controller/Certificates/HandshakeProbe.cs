@@ -42,18 +42,18 @@ sealed class HandshakeProbe(MemberDialer dial)
     /// <summary>Null while there is no authority that could sign a certificate to show.</summary>
     static MemberTrust? Show(ClusterView view, TlsSide side, bool byNext)
     {
-        if (!view.Spec.Issuer(side)!.IsSelfSigned)
+        if (!byNext)
             return ShowGiven(view, side);
-        if (Authority.Read(view.Secret(CertificateNames.Authority(view.Name, side))) is not { } authority)
-            return null;
-        if ((byNext ? authority.Next : authority.Current) is not { KeyPem: not null } signer)
+        if (
+            Authority.Read(view.Secret(CertificateNames.Authority(view.Name, side)))
+            is not { Next: { } signer } authority
+        )
             return null;
         var (pem, key) = CertificateSigner.Leaf(signer, "store-operator", [], Validity, view.ObservedAt);
         return MemberTrust.Of(pem, key, authority.Bundle);
     }
 
-    /// <summary>With somebody else's authority a member's own certificate is shown: on the peers' side there is no
-    /// other.</summary>
+    /// <summary>Presents a member's own certificate: on the peer side there is no other.</summary>
     static MemberTrust? ShowGiven(ClusterView view, TlsSide side)
     {
         var secret = view
@@ -62,8 +62,7 @@ sealed class HandshakeProbe(MemberDialer dial)
             .Select(member => view.Shown(member, side))
             .FirstOrDefault(secret => secret is not null);
         return
-            Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry)
-                is { KeyPem: { } key } given
+            CertificateSecret.Leaf(secret) is { KeyPem: { } key } given
             && OwnedSecret.Text(secret!, CertificateSecret.AuthorityEntry) is { } trusted
             ? MemberTrust.Of(given.Pem, key, trusted)
             : null;
@@ -77,9 +76,7 @@ sealed class HandshakeProbe(MemberDialer dial)
         CancellationToken cancellation
     )
     {
-        var pod = view.Pods.FirstOrDefault(pod => pod.Metadata.Name == wanted.Member.Pod);
-        if (pod?.Status is not { PodIP: { Length: > 0 } ip, Phase: "Running" })
-            return null;
+        var ip = view.Pods.First(pod => pod.Metadata.Name == wanted.Member.Pod).Status.PodIP;
         string? serial = null;
         var endpoint = new MemberEndpoint(
             ip,

@@ -63,13 +63,18 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
         );
         Gauge(
             "storeoperator_certificate_expiry_timestamp_seconds",
-            "When a certificate expires, by the Secret that holds it",
+            "Expiry time of the certificate that has to be renewed next, by Secret",
             cluster => Certificates(cluster, certificate => certificate.NotAfter)
         );
         Gauge(
             "storeoperator_certificate_renewal_timestamp_seconds",
-            "When a certificate is to be renewed, by the Secret that holds it",
+            "Renewal time of the certificate that has to be renewed next, by Secret",
             cluster => Certificates(cluster, certificate => certificate.RenewAt)
+        );
+        Gauge(
+            "storeoperator_certificate_ca_overlap_end_timestamp_seconds",
+            "While a client CA rotation waits for confirmation: when clients that know only the old CA stop working",
+            cluster => cluster.Status?.Tls?.ClientRotation?.OverlapEndsAt is { } end ? [(UnixSeconds(end), [])] : []
         );
         Gauge(Condition, "1 for the status that a condition has, 0 for the others", ConditionsByStatus);
         meter.CreateObservableGauge(
@@ -121,13 +126,9 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
     static IEnumerable<(long, KeyValuePair<string, object?>[])> Certificates(
         StoreCluster cluster,
         Func<CertificateStatus, DateTime> when
-    ) =>
-        (cluster.Status?.Tls?.Certificates ?? []).Select(certificate =>
-            (
-                new DateTimeOffset(when(certificate).ToUniversalTime()).ToUnixTimeSeconds(),
-                new[] { Tag("name", certificate.Name) }
-            )
-        );
+    ) => cluster.Status?.Tls?.NextRenewal is { } next ? [(UnixSeconds(when(next)), [Tag("name", next.Name)])] : [];
+
+    static long UnixSeconds(DateTime time) => new DateTimeOffset(time.ToUniversalTime()).ToUnixTimeSeconds();
 
     static KeyValuePair<string, object?> Tag(string name, object? value) => new(name, value);
 }

@@ -83,6 +83,9 @@ static class ObjectReader
             ResourceVersion = all.ResourceVersion,
             CreationTimestamp = all.CreationTimestamp,
             DeletionTimestamp = all.DeletionTimestamp,
+            Annotations = all
+                .Annotations?.Where(one => Annotations.Requests.Contains(one.Key))
+                .ToDictionary(one => one.Key, one => Bounded(one.Value, PathMost)),
             Labels = Labels.IsBroughtBack(all) ? Labels.BroughtBack : null,
             OwnerReferences = all
                 .OwnerReferences?.Where(owner => owner is { Controller: true, Uid.Length: <= UidMost })

@@ -66,21 +66,19 @@ sealed class AgentClient(MemberDialer dial)
             : null;
 
     /// <summary>For a full backup that is newer than the one named.</summary>
-    /// <param name="address">Where the agent's member listens to clients: the agent is beside it, and takes requests by
-    /// TLS where the member does.</param>
+    /// <param name="agent">The agent's control port.</param>
     /// <param name="after">Empty when there is none.</param>
     /// <param name="password">That the agent logs in with, where members ask who calls. It is not sent: the agent knows
     /// what was made with it.</param>
     /// <returns>Null, or what the agent has against it.</returns>
     public async Task<string?> AskForFullAsync(
-        MemberEndpoint address,
+        MemberEndpoint agent,
         MemberName member,
         string after,
         string? password,
         CancellationToken cancellation
     )
     {
-        var agent = address with { Port = address.Tls is null ? Ports.Agent : Ports.AgentControl };
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri($"{agent.Url}/full?after={after}"));
         if (password is not null)
             request.Headers.Authorization = new AuthenticationHeaderValue("HMAC", Proof(password, after));
@@ -139,7 +137,6 @@ sealed class AgentClient(MemberDialer dial)
         code switch
         {
             HttpStatusCode.Unauthorized => "(the request does not prove that the operator knows its password)",
-            HttpStatusCode.Forbidden => "(it takes requests over TLS only)",
             HttpStatusCode.ServiceUnavailable => "(it cannot read its password)",
             _ => "(its log says why)",
         };

@@ -33,17 +33,22 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     readonly ConcurrentDictionary<MemberEndpoint, Connection> connections = new();
     readonly ConcurrentDictionary<ObjectKey, MemberTrust> trusts = new();
 
-    /// <summary>Where the member of this pod listens to clients; null while it has no address, or there are no
-    /// certificates to speak to it with.</summary>
-    public MemberEndpoint? EndpointOf(ClusterView view, MemberName member)
+    /// <summary>The member's client port, in the mode that its pod runs. Null while the pod has no address, or the
+    /// operator has no certificate.</summary>
+    public MemberEndpoint? EndpointOf(ClusterView view, MemberName member) => EndpointOf(view, member, Ports.Client);
+
+    /// <summary>The control port of the member's backup agent, which always uses mTLS.</summary>
+    public MemberEndpoint? AgentOf(ClusterView view, MemberName member) => EndpointOf(view, member, Ports.AgentControl);
+
+    MemberEndpoint? EndpointOf(ClusterView view, MemberName member, int port)
     {
-        if (view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Pod)?.Status?.PodIP is not { Length: > 0 } ip)
+        var pod = view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Pod);
+        if (pod?.Status?.PodIP is not { Length: > 0 } ip)
             return null;
-        if (view.Spec.Issuer(TlsSide.Client) is null)
-            return new MemberEndpoint(ip, Ports.Client, member.Host(view.Namespace), Tls: null);
-        return TrustOf(view) is { } trust
-            ? new MemberEndpoint(ip, Ports.Client, member.Host(view.Namespace), trust)
-            : null;
+        var plaintext = new MemberEndpoint(ip, port, member.Host(view.Namespace), Tls: null);
+        if (port == Ports.Client && !ClientModes.ServesTls(pod, TlsSide.Client))
+            return plaintext;
+        return TrustOf(view) is { } trust ? plaintext with { Tls = trust } : null;
     }
 
     /// <summary>The operator's certificate, and every authority that is or was in use: one that is being replaced signs
@@ -51,13 +56,10 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     MemberTrust? TrustOf(ClusterView view)
     {
         var secret = view.ShownByOperator;
-        if (
-            Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry)
-            is not { KeyPem: { } key } shown
-        )
+        if (CertificateSecret.Leaf(secret) is not { KeyPem: { } key } shown)
             return null;
         var more =
-            view.Spec.Issuer(TlsSide.Client)!.Provided is { } refs
+            view.Spec.Issuer(TlsSide.Client).Provided is { } refs
             && view.Given.GetValueOrDefault(refs.Member.Name) is { } members
                 ? OwnedSecret.Text(members, CertificateSecret.AuthorityEntry)
                 : Authority.Read(view.Secret(CertificateNames.Authority(view.Name, TlsSide.Client)))?.Bundle;

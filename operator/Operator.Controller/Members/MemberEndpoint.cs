@@ -5,7 +5,7 @@ namespace Operator.Controller;
 
 /// <summary>Where a member listens: dialled by its pod's address, as names take a while to appear and to go, and known
 /// by its name where it shows a certificate.</summary>
-/// <param name="Tls">Null in clear.</param>
+/// <param name="Tls">Null for plaintext.</param>
 sealed record MemberEndpoint(string Ip, int Port, string Host, MemberTrust? Tls)
 {
     public string Url =>
@@ -22,6 +22,7 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
     MemberTrust(string certificate, string key, string authorities)
     {
         made = Fingerprint(certificate, key, authorities);
+        (ShownPem, TrustedPem) = (certificate, authorities);
         Trusted.ImportFromPem(authorities);
         Shown = X509Certificate2.CreateFromPem(certificate, key);
     }
@@ -39,6 +40,10 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
             return null;
         }
     }
+
+    public string ShownPem { get; }
+
+    public string TrustedPem { get; }
 
     public X509Certificate2 Shown { get; }
 

@@ -38,6 +38,12 @@ sealed class CertificateExecutor(KubeApi api, Caches caches)
                 caches.Pods,
                 cancellation
             ),
+            Step.OwnSecret own => await writer.OwnAsync<V1Secret>(
+                view,
+                (own.Secret, own.Uid, own.Owned),
+                cache: null,
+                cancellation
+            ),
             Step.DeleteSecret delete => await writer.DeleteAsync<V1Secret>(
                 ObjectWriter.Key(view, delete.Secret),
                 delete.Uid,

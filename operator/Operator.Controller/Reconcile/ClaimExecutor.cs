@@ -16,7 +16,7 @@ sealed class ClaimExecutor(KubeApi api, Caches caches)
             Step.DeleteClaim delete => DeleteAsync(view, delete, cancellation),
             Step.ResizeClaim resize => ResizeAsync(view, resize, cancellation),
             Step.MarkClaim mark => MarkAsync(view, mark, cancellation),
-            Step.OwnClaim own => OwnAsync(view, own, cancellation),
+            Step.OwnClaim own => writer.OwnAsync(view, (own.Claim, own.Uid, own.Owned), caches.Claims, cancellation),
             _ => throw new InvalidOperationException($"{step.GetType().Name} is no step about volume claims"),
         };
 
@@ -49,19 +49,6 @@ sealed class ClaimExecutor(KubeApi api, Caches caches)
                 cancellation
             )
         );
-    }
-
-    async Task<string?> OwnAsync(ClusterView view, Step.OwnClaim own, CancellationToken cancellation)
-    {
-        if (own.Owned && await writer.OwnerGoneAsync(view, cancellation) is { } gone)
-            return gone;
-
-        var metadata = new Fields
-        {
-            ["uid"] = own.Uid,
-            ["ownerReferences"] = own.Owned ? new[] { Labels.Owner(view.Cluster) } : null,
-        };
-        return await PatchAsync(view, own.Claim, new Fields { ["metadata"] = metadata }, cancellation);
     }
 
     async Task<string?> ResizeAsync(ClusterView view, Step.ResizeClaim resize, CancellationToken cancellation)

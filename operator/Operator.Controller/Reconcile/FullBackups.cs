@@ -4,8 +4,7 @@ using Operator.Core;
 namespace Operator.Controller;
 
 /// <summary>
-/// Asks an agent for the full backup that a status waits for: with proof of the agent's own password where members ask
-/// who calls, else of the cluster's token, and with its certificate where they speak TLS.
+/// Requests a full backup from an agent over mTLS. With authentication, the request also proves the agent's password.
 /// </summary>
 sealed class FullBackups(
     KubeApi api,
@@ -39,7 +38,7 @@ sealed class FullBackups(
         );
         if (view.SecretsRefused is { } unread)
             return $"the Secrets of the cluster's certificates cannot be read: {unread}";
-        if (members.EndpointOf(view, member) is not { } address)
+        if (members.AgentOf(view, member) is not { } address)
             return null;
         var secrets = await authentication.ReadSecretsAsync(view, cancellation);
         var login =
@@ -48,12 +47,6 @@ sealed class FullBackups(
                 : secrets?.Operator;
         if (login?.Unread is { } refused)
             return $"the Secret of the agent's login cannot be read: {refused}";
-        return await agents.AskForFullAsync(
-            address,
-            member,
-            status.After ?? "",
-            login?.Password ?? cluster.Status?.ClusterToken,
-            cancellation
-        );
+        return await agents.AskForFullAsync(address, member, status.After ?? "", login?.Password, cancellation);
     }
 }

@@ -47,7 +47,7 @@ sealed class ObjectWriter(KubeApi api)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         there.Metadata.Labels = rendered.Metadata.Labels;
-        return view.Owns(there) || FormerData.IsOrphan(view, there);
+        return view.Owns(there) || FormerData.IsOrphan(view, there) || SecretRetention.IsReleased(view, there);
     }
 
     /// <summary>Gives it the labels that it has here, after <see cref="IsOurs"/>.</summary>
@@ -62,6 +62,25 @@ sealed class ObjectWriter(KubeApi api)
         var metadata = new Fields { ["uid"] = there.Metadata.Uid, ["labels"] = there.Metadata.Labels };
         var patch = new Fields { ["metadata"] = metadata };
         return PatchAsync(Key(view, there.Metadata.Name), patch, cache, cancellation);
+    }
+
+    /// <summary>Makes an object be deleted with the StoreCluster, or outlive it.</summary>
+    public async Task<string?> OwnAsync<T>(
+        ClusterView view,
+        (string Name, string Uid, bool Owned) change,
+        ObjectCache<T>? cache,
+        CancellationToken cancellation
+    )
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        if (change.Owned && await OwnerGoneAsync(view, cancellation) is { } gone)
+            return gone;
+        var metadata = new Fields
+        {
+            ["uid"] = change.Uid,
+            ["ownerReferences"] = change.Owned ? new[] { Labels.Owner(view.Cluster) } : null,
+        };
+        return await PatchAsync(Key(view, change.Name), new Fields { ["metadata"] = metadata }, cache, cancellation);
     }
 
     /// <summary>A cache that lags may not know yet that the StoreCluster was deleted, and what it owned was left.

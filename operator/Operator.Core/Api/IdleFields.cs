@@ -4,7 +4,7 @@ namespace Operator.Core;
 /// what was accepted before.</summary>
 static class IdleFields
 {
-    static readonly Func<StoreClusterSpec, string?>[] Rules = [OfImage, OfMonitor, OfAuthority];
+    static readonly Func<StoreClusterSpec, string?>[] Rules = [OfImage, OfMonitor];
 
     public static IEnumerable<string?> Check(StoreCluster cluster) =>
         Rules.Select(rule => rule(cluster.Spec) is { } idle && !IsAccepted(cluster, rule, idle) ? idle : null);
@@ -26,12 +26,5 @@ static class IdleFields
         spec.Monitoring is { Mode: not MonitoringSpec.PodMonitor } monitoring
         && (monitoring.Labels is not null || monitoring.IntervalSeconds is not null)
             ? "spec.monitoring.labels and intervalSeconds are a PodMonitor's; write mode: PodMonitor, or leave them out"
-            : null;
-
-    static string? OfAuthority(StoreClusterSpec spec) =>
-        spec.Tls?.AuthorityNotBefore is not null
-        && !TlsSides.All.Any(side => spec.Issuer(side) is { IsSelfSigned: true })
-            ? "spec.tls.authorityNotBefore is for selfSigned issuers; leave it out, and replace the authority"
-                + " where your certificates are signed"
             : null;
 }

@@ -41,7 +41,7 @@ public sealed record PlatformPolicy
 
     /// <summary>Any issuer but cert-manager's namespaced Issuer: the scope of external kinds is unknown.</summary>
     static CertManagerIssuer? SharedIssuer(StoreClusterSpec spec, TlsSide side) =>
-        spec.Issuer(side)?.CertManager?.IssuerRef is { } issuer and not { Kind: "Issuer", Group: "cert-manager.io" }
+        spec.Issuer(side).CertManager?.IssuerRef is { } issuer and not { Kind: "Issuer", Group: "cert-manager.io" }
             ? issuer
             : null;
 
@@ -60,7 +60,7 @@ public sealed record PlatformPolicy
     /// <summary>IP addresses never invalidate a spec: a Service gets its address only after the spec is applied. Until
     /// then, certificates omit them.</summary>
     string? Names(ClusterView view) =>
-        (view.Spec.Tls?.ExtraSans ?? [])
+        (view.Spec.Tls.ExtraSans ?? [])
             .Where(name => !CertificateNames.IsAddress(name))
             .Select(name =>
                 Objection(view, name) is { } objection

@@ -80,7 +80,7 @@ public enum Reason
     VolumeResizing,
     WaitingMinReady,
 
-    CAOverlap = ReasonClass.Waiting,
+    CARotationPending = ReasonClass.Waiting,
     FollowingEtcd,
     OutsideUpdateWindow,
     Paused,

@@ -3,16 +3,6 @@ using System.Text.Json.Serialization;
 namespace Operator.Core;
 
 [Cel(
-    "(has(self.tls) && has(self.tls.client)) == (has(oldSelf.tls) && has(oldSelf.tls.client))",
-    "tls.client cannot be added or taken away: make another StoreCluster and move the data there with etcdctl"
-        + " snapshot or make-mirror"
-)]
-[Cel(
-    "(has(self.tls) && has(self.tls.peer)) == (has(oldSelf.tls) && has(oldSelf.tls.peer))",
-    "tls.peer cannot be added or taken away: make another StoreCluster and move the data there with etcdctl"
-        + " snapshot or make-mirror"
-)]
-[Cel(
     "!has(self.version) || !has(self.image) || !self.image.matches(':[^/]+$') || (self.image +"
         + " '@').contains(':' + self.version + '@')"
         // Clusters that have both go on.
@@ -89,8 +79,9 @@ public sealed record StoreClusterSpec
     public AuthSpec? Auth { get; init; }
 
     [JsonPropertyName("tls")]
-    [Doc("Encryption and certificates. Everything is in clear when absent.")]
-    public TlsSpec? Tls { get; init; }
+    [Doc("Encryption and certificates. By default, clients and members use mTLS with self-signed CAs.")]
+    [Default("{}", Stored = true)]
+    public TlsSpec Tls { get; init; } = new();
 
     [JsonPropertyName("backup")]
     [Doc("Backups, taken by an agent in each member's pod. None when absent.")]

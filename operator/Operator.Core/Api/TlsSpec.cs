@@ -2,96 +2,115 @@ using System.Text.Json.Serialization;
 
 namespace Operator.Core;
 
-[Cel("has(self.client) || has(self.peer)", "tls needs client, peer or both; leave tls out for a cluster in clear")]
 [Cel(
-    "!has(self.authorityNotBefore)"
-        + " || (has(self.client) && (!has(self.client.issuer) || has(self.client.issuer.selfSigned)))"
-        + " || (has(self.peer) && (!has(self.peer.issuer) || has(self.peer.issuer.selfSigned)))",
-    "tls.authorityNotBefore is for selfSigned issuers: leave it out, and replace the authority where your"
-        + " certificates are signed"
+    "!has(self.rotateCABefore) || !has(self.client.issuer) || has(self.client.issuer.selfSigned)"
+        + " || !has(self.peer.issuer) || has(self.peer.issuer.selfSigned)",
+    "tls.rotateCABefore applies only to selfSigned issuers: remove it, and rotate the CA at your issuer"
 )]
 public sealed record TlsSpec
 {
     [JsonPropertyName("client")]
-    [Doc("TLS between clients and members. In clear when absent; that cannot be changed later.")]
-    public ClientTlsSpec? Client { get; init; }
+    [Doc("TLS between clients and members.")]
+    [Default("{}", Stored = true)]
+    public ClientTlsSpec Client { get; init; } = new();
 
     [JsonPropertyName("peer")]
-    [Doc(
-        "TLS between members, which show their certificates to one another. In clear when absent; that cannot"
-            + " be changed later."
-    )]
-    public PeerTlsSpec? Peer { get; init; }
+    [Doc("TLS between members, which is always mutual.")]
+    [Default("{}", Stored = true)]
+    public PeerTlsSpec Peer { get; init; } = new();
 
     [JsonPropertyName("extraSANs")]
     [Doc(
-        "More DNS names and addresses that clients reach members by. That of a load balancer in front of all members,"
-            + " such as store.example.com, has to be here. More can be added at any time, and nobody is restarted. For"
-            + " issuers that the operator asks for certificates."
+        "Additional DNS names and IP addresses for the server certificates, such as store.example.com for a load"
+            + " balancer. Changing them restarts no member. Ignored for provided certificates."
     )]
     [ListSet]
     public IReadOnlyList<string>? ExtraSans { get; init; }
 
-    [JsonPropertyName("authorityNotBefore")]
+    [JsonPropertyName("rotateCABefore")]
     [Doc(
-        "A moment, such as 2026-11-27T08:00:00Z. A self-signed authority from before it is replaced, with all"
-            + " its certificates, one overlapping step at a time; one from after it stays."
+        "A time, such as 2026-11-27T08:00:00Z. Self-signed CAs that were created before it are rotated, together"
+            + " with their certificates."
     )]
     [Pattern(Patterns.Moment, "2026-11-27T20:34:00Z", MaxLength = 33)]
-    public string? AuthorityNotBefore { get; init; }
+    public string? RotateCABefore { get; init; }
 
-    [JsonPropertyName("overlapSeconds")]
+    /// <summary>180 days: longer than the interval between two minor Kubernetes releases, each of which restarts most
+    /// clients.</summary>
+    const int DefaultCAOverlapSeconds = 15_552_000;
+
+    [JsonPropertyName("caOverlapSeconds")]
     [Doc(
-        "How long applications have, while an authority is replaced, to read the trusted authorities and their"
-            + " new certificate from their Secret."
+        "How long clients that know only the old self-signed client CA keep working after its rotation starts. The"
+            + " overlap ends earlier if you confirm the rotation, or if the old CA is about to expire."
     )]
-    [Default(300)]
-    [Range(0, 2592000)]
-    public int OverlapSeconds { get; init; } = 300;
+    [Default(DefaultCAOverlapSeconds)]
+    [Range(0, Lifetime.SecondsMost)]
+    public int CAOverlapSeconds { get; init; } = DefaultCAOverlapSeconds;
 }
 
+[Cel(
+    "self.mode == 'Permissive' || oldSelf.mode == 'Permissive'"
+        + " || (self.mode == 'Plaintext') == (oldSelf.mode == 'Plaintext')",
+    "this change of tls.client.mode would disconnect all clients: set it to Permissive first, which serves plaintext"
+        + " and TLS, then switch the clients, then set the final mode"
+)]
+[Cel(
+    IssuerSpec.SameKind
+        + " || (oldSelf.mode == 'Plaintext' && (!has(oldSelf.issuer) || has(oldSelf.issuer.selfSigned)))",
+    "the kind of tls.client.issuer can change only from selfSigned, and only while the mode is Plaintext"
+)]
 public sealed record ClientTlsSpec
 {
-    public const string Mutual = "Mutual";
-    public const string Server = "Server";
+    public const string Mutual = "Mutual",
+        Server = "Server",
+        Permissive = "Permissive",
+        Plaintext = "Plaintext";
 
     [JsonPropertyName("mode")]
     [Doc(
-        "Mutual demands a certificate of each client, also of those with a password; with Server only the members show"
-            + " one. For clients with passwords alone choose Server."
+        "Mutual requires a certificate from every client. Server encrypts, but requests no client certificate."
+            + " Plaintext does neither. Permissive serves both Server and Plaintext clients on the same port; use it"
+            + " to turn TLS on or off without downtime. A change causes a rolling update."
     )]
-    [Default(Mutual)]
-    [OneOf(Mutual, Server)]
+    [Default(Mutual, Stored = true)]
+    [OneOf(Mutual, Server, Permissive, Plaintext)]
     public string Mode { get; init; } = Mutual;
 
     [JsonPropertyName("issuer")]
-    [Doc("Where the certificates come from. It cannot be changed later.")]
-    [Default(IssuerSpec.Default, Stored = true)]
+    [Doc("Where the certificates come from. Its kind can change only from selfSigned, while the mode is Plaintext.")]
+    [Default(IssuerSpec.Default)]
     public IssuerSpec Issuer { get; init; } = new() { SelfSigned = new() };
 }
 
+[Cel(
+    IssuerSpec.SameKind,
+    "the kind of tls.peer.issuer is immutable: create another StoreCluster, and migrate the data to it"
+)]
 public sealed record PeerTlsSpec
 {
     [JsonPropertyName("issuer")]
-    [Doc("Where the certificates come from. It cannot be changed later.")]
-    [Default(IssuerSpec.Default, Stored = true)]
+    [Doc("Where the certificates come from. Its kind is immutable.")]
+    [Default(IssuerSpec.Default)]
     public IssuerSpec Issuer { get; init; } = new() { SelfSigned = new() };
 }
 
 [Cel(
     "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1",
-    "tls issuer names one source of certificates: selfSigned, provided or certManager. Where none was named it"
-        + " began as selfSigned, and that cannot be changed: make another StoreCluster and move the data there with"
-        + " etcdctl snapshot or make-mirror"
+    "an issuer needs exactly one of selfSigned, provided and certManager"
 )]
 public sealed record IssuerSpec
 {
-    /// <summary>Written out and stored, so that a cluster keeps the issuer that it began with whatever is added
-    /// here.</summary>
     public const string Default = """{"selfSigned":{}}""";
 
+    /// <summary>A CEL transition rule for the object that contains the issuer.</summary>
+    internal const string SameKind =
+        "((has(self.issuer) && has(self.issuer.provided)) == (has(oldSelf.issuer) && has(oldSelf.issuer.provided))"
+        + " && (has(self.issuer) && has(self.issuer.certManager))"
+        + " == (has(oldSelf.issuer) && has(oldSelf.issuer.certManager)))";
+
     [JsonPropertyName("selfSigned")]
-    [Doc("The operator keeps an authority of this cluster's own and signs with it.")]
+    [Doc("The operator creates a CA for this cluster and issues the certificates.")]
     public SelfSignedSpec? SelfSigned { get; init; }
 
     [JsonPropertyName("provided")]
@@ -109,23 +128,9 @@ public sealed record IssuerSpec
     )]
     public CertManagerSpec? CertManager { get; init; }
 
-    /// <summary>As it is latched in status.</summary>
-    [JsonIgnore]
-    public string Kind =>
-        (Provided, CertManager) switch
-        {
-            (not null, _) => ProvidedKind,
-            (_, not null) => CertManagerKind,
-            _ => SelfSignedKind,
-        };
-
     /// <summary>Whether the operator itself makes keys and signs.</summary>
     [JsonIgnore]
     public bool IsSelfSigned => Provided is null && CertManager is null;
-
-    public const string SelfSignedKind = "SelfSigned";
-    public const string ProvidedKind = "Provided";
-    public const string CertManagerKind = "CertManager";
 }
 
 public sealed record CertManagerSpec
@@ -180,25 +185,25 @@ public sealed record ProvidedCertificatesSpec
 }
 
 [Cel(
-    "(has(self.authorityValidityHours) ? self.authorityValidityHours : 43800) >= 3 * (has(self.validityHours)"
-        + " ? self.validityHours : 2160)",
-    "selfSigned.authorityValidityHours must be at least three times validityHours: an authority is replaced"
-        + " after two thirds of its life"
+    "(has(self.caValidityHours) ? self.caValidityHours : 43800)"
+        + " >= 3 * (has(self.validityHours) ? self.validityHours : 2160)",
+    "selfSigned.caValidityHours must be at least three times validityHours, because a CA is rotated after two thirds"
+        + " of its lifetime"
 )]
 public sealed record SelfSignedSpec
 {
     public const int DefaultValidityHours = 2160,
-        DefaultAuthorityValidityHours = 43800;
+        DefaultCAValidityHours = 43800;
 
     [JsonPropertyName("validityHours")]
-    [Doc("Life of a certificate. It is renewed after two thirds of it, without a restart.")]
+    [Doc("Lifetime of a certificate. It is renewed after two thirds of it, without a restart.")]
     [Default(DefaultValidityHours)]
     [Range(1, Lifetime.HoursMost)]
     public int ValidityHours { get; init; } = DefaultValidityHours;
 
-    [JsonPropertyName("authorityValidityHours")]
-    [Doc("Life of the authority. It is replaced after two thirds of it, without a restart.")]
-    [Default(DefaultAuthorityValidityHours)]
+    [JsonPropertyName("caValidityHours")]
+    [Doc("Lifetime of the CA. Its rotation starts after two thirds of it, and restarts no member.")]
+    [Default(DefaultCAValidityHours)]
     [Range(1, Lifetime.HoursMost)]
-    public int AuthorityValidityHours { get; init; } = DefaultAuthorityValidityHours;
+    public int CAValidityHours { get; init; } = DefaultCAValidityHours;
 }

@@ -16,12 +16,6 @@ public static class AgentContainer
         Login = "backup-login",
         LoginFolder = "/etc/store/backup-login";
 
-    /// <summary>Where members ask nobody who he is, the operator proves by it that it may have a full backup taken. Who
-    /// may only read metrics does not know it.</summary>
-    /// <remarks>A variable and no flag: older agents refuse flags that they do not know.</remarks>
-    internal static V1EnvVar RequestToken(string clusterToken) =>
-        new() { Name = "STORE_REQUEST_TOKEN", Value = clusterToken };
-
     /// <summary>The volume in which backups are prepared.</summary>
     internal const string Scratch = "backup-scratch";
 
@@ -45,7 +39,7 @@ public static class AgentContainer
                 .. Member(cluster),
                 "--scratch-dir=/scratch",
                 $"--listen-metrics-urls=http://0.0.0.0:{Ports.Agent}",
-                .. Control(cluster.Spec),
+                $"--listen-control-urls=https://0.0.0.0:{Ports.AgentControl}",
             ],
             // Its member by the name that certificates have, written so that all members have the same template.
             Env =
@@ -67,17 +61,12 @@ public static class AgentContainer
                     ContainerPort = Ports.Agent,
                     Protocol = "TCP",
                 },
-                .. TakesRequestsByTls(cluster.Spec)
-                    ?
-                    [
-                        new V1ContainerPort
-                        {
-                            Name = "backup-control",
-                            ContainerPort = Ports.AgentControl,
-                            Protocol = "TCP",
-                        },
-                    ]
-                    : Array.Empty<V1ContainerPort>(),
+                new V1ContainerPort
+                {
+                    Name = "backup-control",
+                    ContainerPort = Ports.AgentControl,
+                    Protocol = "TCP",
+                },
             ],
             Resources = ResourcesOf(cluster.Spec.Resources, backup.Resources),
             LivenessProbe = new V1Probe
@@ -110,7 +99,7 @@ public static class AgentContainer
                         },
                     ]
                     : Array.Empty<V1VolumeMount>(),
-                .. MemberTls.Mounts(cluster.Spec, TlsSide.Client),
+                MemberTls.Mount(TlsSide.Client),
             ],
         };
     }
@@ -206,12 +195,6 @@ public static class AgentContainer
             ? cores.ToResourceQuantity().ToDecimal()
             : null;
 
-    /// <summary>As its member does.</summary>
-    static bool TakesRequestsByTls(StoreClusterSpec spec) => spec.Issuer(TlsSide.Client) is not null;
-
-    static IEnumerable<string> Control(StoreClusterSpec spec) =>
-        TakesRequestsByTls(spec) ? [$"--listen-control-urls=https://0.0.0.0:{Ports.AgentControl}"] : [];
-
     /// <summary>What an agent said, for people.</summary>
     internal static string Words(BackupSpec backup, AgentFailure failure) =>
         BackupMounts.NameSecrets(failure.Message, MountsOf(backup).Mounts(), MountsOf(backup).Volumes());
@@ -248,14 +231,12 @@ public static class AgentContainer
     {
         var spec = cluster.Spec;
         var host = $"$({Pod}).{Names.PeerService(cluster.Metadata.Name)}.{cluster.Metadata.NamespaceProperty}.svc";
-        yield return $"--endpoint={spec.Scheme(TlsSide.Client)}://{host}:{Ports.Client}";
-        if (spec.Issuer(TlsSide.Client) is not null)
-        {
-            var folder = MemberTls.Folder(TlsSide.Client);
-            yield return $"--cacert={folder}/{CertificateSecret.AuthorityEntry}";
-            yield return $"--cert={folder}/{CertificateSecret.CertificateEntry}";
-            yield return $"--key={folder}/{CertificateSecret.KeyEntry}";
-        }
+        yield return $"--endpoint={ClientModes.Scheme(spec.Tls.Client.Mode)}://{host}:{Ports.Client}";
+        // Also in Plaintext: during a change of mode, other members advertise https.
+        var folder = MemberTls.Folder(TlsSide.Client);
+        yield return $"--cacert={folder}/{CertificateSecret.AuthorityEntry}";
+        yield return $"--cert={folder}/{CertificateSecret.CertificateEntry}";
+        yield return $"--key={folder}/{CertificateSecret.KeyEntry}";
 
         if (!spec.WantsAuth)
             yield break;

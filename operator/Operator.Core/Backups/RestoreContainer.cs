@@ -45,8 +45,7 @@ static class RestoreContainer
                 $"--data-dir=/data/{member}",
                 $"--initial-cluster={ticket.InitialCluster}",
                 $"--initial-cluster-token={clusterToken}",
-                "--initial-advertise-peer-urls="
-                    + member.PeerUrl(cluster.Metadata.NamespaceProperty, cluster.Spec.Scheme(TlsSide.Peer)),
+                "--initial-advertise-peer-urls=" + member.PeerUrl(cluster.Metadata.NamespaceProperty),
             ],
             // Its last line is what status says.
             TerminationMessagePolicy = "FallbackToLogsOnError",

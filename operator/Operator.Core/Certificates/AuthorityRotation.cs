@@ -2,17 +2,15 @@ using System.Globalization;
 
 namespace Operator.Core;
 
-/// <summary>Replacing an authority while everybody goes on talking.</summary>
+/// <summary>Rotates a self-signed CA without interrupting any connection.</summary>
 /// <remarks>
-/// The story, in phases that go to status before their first effect:
-///   1. Announcing: the next authority is made, and every Secret tells to trust both. A member has to be <em>seen</em>
-///      to accept a certificate of the next one (a handshake with one, at the port in question), since kubelets take
-///      a minute to bring a Secret to a pod; applications are given spec.tls.overlapSeconds.
-///   2. Reissuing: the next authority becomes the one in use, and every certificate is signed anew. Each member has to
-///      be seen to show its new one; applications are given the same time again.
-///   3. Retiring: nobody shows a certificate of the old authority any more, so it is taken out of every Secret.
-/// A crash between any two writes resumes where the Secrets and the phase say. A member that does not answer stops the
-/// story, and a third of the authority's life is left for it.
+/// Each phase is written to status before its first effect:
+///   1. Announcing: the new CA is created and added to every ca.crt. A handshake has to prove that each member accepts
+///      it, because kubelets take up to a minute to update a mounted Secret.
+///   2. WaitingForClients, on the client side only: see <see cref="ClientOverlap"/>.
+///   3. Reissuing: the new CA issues all certificates, and each member has to present its new one.
+///   4. Retiring: the old CA is removed from every Secret.
+/// After a crash, the rotation resumes from the Secrets and the phase. An unreachable member blocks it.
 /// </remarks>
 static class AuthorityRotation
 {
@@ -21,7 +19,7 @@ static class AuthorityRotation
     public static Decision.Act? Begin(Diagnosis diagnosis, TlsSide side, Authority authority)
     {
         var view = diagnosis.View;
-        if (view.Status.Tls?.Of(side) is not { Rotation: null })
+        if (view.Status.Rotation(side) is not null)
             return null;
         RotationStatus Start(string phase, string replaces, string reason) =>
             new()
@@ -49,11 +47,12 @@ static class AuthorityRotation
         if (view.ObservedAt >= current.RenewAt)
             return "it is old";
         return
-            view.Spec.Tls!.AuthorityNotBefore is { } text
-            && DateTimeOffset.Parse(text, CultureInfo.InvariantCulture).UtcDateTime is var wanted
+            view.Spec.Tls.RotateCABefore is { } text
+            && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var parsed)
+            && parsed.UtcDateTime is var wanted
             && view.ObservedAt >= wanted
             && current.MadeAt < wanted
-            ? $"spec.tls.authorityNotBefore is {text}"
+            ? $"spec.tls.rotateCABefore is {text}"
             : null;
     }
 
@@ -61,11 +60,22 @@ static class AuthorityRotation
     public static Decision Advance(Diagnosis diagnosis, TlsSide side, Authority authority)
     {
         var view = diagnosis.View;
-        if (view.Status.Tls?.Of(side)?.Rotation is not { } rotation)
+        if (view.Status.Rotation(side) is not { } rotation)
             return Decision.NothingToDo;
         var secret = view.Secret(CertificateNames.Authority(view.Name, side))!;
         Decision.Act Write(Authority changed) =>
             new(new Step.Apply(changed.Secret(view.Cluster, side, secret.Metadata.ResourceVersion)));
+
+        Decision Enter(string phase) =>
+            Journal(
+                side,
+                rotation with
+                {
+                    Phase = phase,
+                    OverlapEndsAt =
+                        phase == RotationStatus.WaitingForClients ? ClientOverlap.End(view, authority) : null,
+                }
+            );
 
         // The ids guard against a view of status that is older than the Secret: each write to the Secret belongs to one
         // rotation alone.
@@ -76,14 +86,19 @@ static class AuthorityRotation
                 return new Decision.Act(new Step.MintAuthority(side, authority, secret.Metadata.ResourceVersion));
             case RotationStatus.Announcing when authority.Next is not null:
                 return Untrusting(diagnosis, side)
-                    ?? Overlapping(view, side)
-                    ?? (Decision)Journal(side, rotation with { Phase = RotationStatus.Reissuing });
+                    ?? Enter(side == TlsSide.Client ? RotationStatus.WaitingForClients : RotationStatus.Reissuing);
+            // Months may pass here, so it is not reported as blocked.
+            case RotationStatus.WaitingForClients when authority.Next is not null:
+                return ClientOverlap.IsOver(view, rotation, authority)
+                    ? Enter(RotationStatus.Reissuing)
+                    : Decision.NothingToDo;
+            // The Secret was deleted and recovered from the certificates, without the new CA.
+            case RotationStatus.WaitingForClients when authority.Current.Key == rotation.Replaces:
+                return Enter(RotationStatus.Announcing);
             case RotationStatus.Reissuing when authority.Next is { } next && authority.Current.Key == rotation.Replaces:
                 return Write(new Authority(next, Next: null, Previous: authority.Current with { KeyPem = null }));
             case RotationStatus.Reissuing when authority.Next is null:
-                return NotLoaded(diagnosis, side)
-                    ?? Overlapping(view, side)
-                    ?? (Decision)Journal(side, rotation with { Phase = RotationStatus.Retiring });
+                return NotLoaded(diagnosis, side) ?? Enter(RotationStatus.Retiring);
             case RotationStatus.Retiring when authority.Previous?.Key == rotation.Replaces:
                 return Write(authority with { Previous = null });
             case RotationStatus.Retiring:
@@ -91,21 +106,27 @@ static class AuthorityRotation
             default:
                 return new Decision.Decline(
                     Reason.CAAmbiguous,
-                    $"the Secret of the {side.Word()} authority is ahead of status; looking again"
+                    $"the Secret of the {side.Word()} CA is ahead of status; looking again"
                 );
         }
     }
+
+    /// <summary>Whether members are being tested with a certificate of the new CA.</summary>
+    public static bool IsAnnouncing(ClusterView view, TlsSide side) =>
+        view.Status.Rotation(side)?.Phase == RotationStatus.Announcing
+        && Authority.Read(view.Secret(CertificateNames.Authority(view.Name, side)))?.Next is not null;
 
     /// <summary>A pod that is not there yet will find the Secret as it is.</summary>
     static Decision.Decline? Untrusting(Diagnosis diagnosis, TlsSide side) =>
         diagnosis.Members.FirstOrDefault(member =>
             Counts(member)
+            && ClientModes.ServesTls(member.Pod, side)
             && diagnosis.View.Handshakes.GetValueOrDefault((member.Name, side)) is not { AcceptsNext: true }
         )
             is { } waiting
             ? new Decision.Decline(
                 Reason.CANotTrustedYet,
-                $"{waiting.Name} has yet to accept a certificate of the next {side.Word()} authority; a"
+                $"{waiting.Name} has yet to accept a certificate of the next {side.Word()} CA; a"
                     + " kubelet takes a minute to bring it to the pod"
             )
             : null;
@@ -123,27 +144,6 @@ static class AuthorityRotation
             : null;
 
     static bool Counts(MemberHealth member) => member.Pod is not null && member.Health.State != MemberState.Leaving;
-
-    /// <summary>Applications read their Secret in their own time, and nobody can look into them.</summary>
-    static Decision.Decline? Overlapping(ClusterView view, TlsSide side)
-    {
-        if (
-            side == TlsSide.Peer
-            || view.Secret(CertificateNames.Applications(view.Name)) is not { } secret
-            || CertificateSecret.ChangedAt(secret) is not { } changed
-        )
-            return null;
-        var until = changed.AddSeconds(view.Spec.Tls!.OverlapSeconds);
-        return view.ObservedAt < until
-            ? new Decision.Decline(
-                Reason.CAOverlap,
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"applications have until {until:HH:mm:ss} UTC to read Secret {secret.Metadata.Name}"
-                )
-            )
-            : null;
-    }
 
     static Decision.Act Journal(TlsSide side, RotationStatus rotation) => new(new Step.Rotate(side, rotation));
 }

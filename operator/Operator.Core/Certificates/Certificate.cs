@@ -38,23 +38,21 @@ public sealed record Certificate(
     /// <summary>The key goes into no log.</summary>
     public override string ToString() => $"certificate {Serial}";
 
-    /// <summary>Kept as long as the Secret is: a pass asks many times, and reading a certificate takes time.</summary>
-    static readonly ConditionalWeakTable<V1Secret, ConcurrentDictionary<(string, string?), Certificate?>> Parsed = [];
+    /// <summary>By the identity of the certificate's and the key's bytes, for as long as these live: a reconcile reads
+    /// each many times, and parsing is slow.</summary>
+    static readonly ConditionalWeakTable<byte[], ConcurrentDictionary<byte[], Certificate?>> Parsed = [];
 
     /// <summary>Null when there is none, one of them cannot be read, or the key is another certificate's.</summary>
-    /// <param name="secret">Not to be changed any more.</param>
+    /// <param name="secret">Its entries must not be modified in place.</param>
     /// <param name="certificateEntry">Of the Secret.</param>
     /// <param name="keyEntry">Null when the key is not asked for.</param>
-    public static Certificate? Read(V1Secret? secret, string certificateEntry, string? keyEntry) =>
-        secret is null
-            ? null
-            : Parsed
-                .GetOrCreateValue(secret)
-                .GetOrAdd(
-                    (certificateEntry, keyEntry),
-                    static (entries, secret) => Parse(secret, entries.Item1, entries.Item2),
-                    secret
-                );
+    public static Certificate? Read(V1Secret? secret, string certificateEntry, string? keyEntry)
+    {
+        if (secret?.Data is not { } data || !data.TryGetValue(certificateEntry, out var bytes) || bytes is null)
+            return null;
+        var key = keyEntry is not null && data.TryGetValue(keyEntry, out var found) ? found : null;
+        return Parsed.GetOrCreateValue(bytes).GetOrAdd(key ?? [], _ => Parse(secret, certificateEntry, keyEntry));
+    }
 
     static Certificate? Parse(V1Secret secret, string certificateEntry, string? keyEntry)
     {

@@ -15,7 +15,7 @@ static class CertificateDelivery
 
     static Step.RefreshPod? Refresh(ClusterView view, MemberHealth member) =>
         member is { Pod.Metadata: { DeletionTimestamp: null } pod }
-        && view.Spec.WithTls().Any(side => IsBehind(view, member.Name, side))
+        && TlsSides.All.Any(side => IsBehind(view, member.Name, side))
         && Contents(view, member.Name) is { } contents
         && pod.Annotations?.Contains(KeyValuePair.Create(Annotations.Certificates, contents)) != true
             ? new Step.RefreshPod(pod.Name, pod.Uid, contents)
@@ -27,20 +27,15 @@ static class CertificateDelivery
     {
         if (view.Handshakes.GetValueOrDefault((member, side)) is not { Serial: { } shown } handshake)
             return false;
-        var announcing =
-            view.Status.Tls?.Of(side)?.Rotation?.Phase == RotationStatus.Announcing
-            && Authority.Read(view.Secret(CertificateNames.Authority(view.Name, side)))?.Next is not null;
-        return announcing
+        return AuthorityRotation.IsAnnouncing(view, side)
             ? !handshake.AcceptsNext
-            : Certificate.Read(view.Shown(member, side), CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry)
-                is { } leaf
-                && leaf.Serial != shown;
+            : CertificateSecret.Leaf(view.Shown(member, side)) is { } leaf && leaf.Serial != shown;
     }
 
     /// <summary>Null while a Secret is missing: a kubelet could bring nothing.</summary>
     static string? Contents(ClusterView view, MemberName member)
     {
-        var secrets = view.Spec.WithTls().Select(side => view.Shown(member, side)).ToList();
+        var secrets = TlsSides.All.Select(side => view.Shown(member, side)).ToList();
         return secrets.Contains(null)
             ? null
             : Fingerprint.Of(

@@ -38,7 +38,7 @@ static class CertificateFlaws
             return (Reason.SecretInvalid, $"tls.crt of Secret {name} is no certificate in PEM, or has a damaged one");
         if (Certificate.Read(secret, CertificateSecret.AuthorityEntry, keyEntry: null) is null)
             return (Reason.SecretInvalid, $"ca.crt of Secret {name} is no certificate in PEM, or has a damaged one");
-        if (Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry) is not { } leaf)
+        if (CertificateSecret.Leaf(secret) is not { } leaf)
             return (
                 Reason.SecretInvalid,
                 $"tls.key of Secret {name} is not the key of its tls.crt; it has to be that one, in PEM and"

@@ -45,7 +45,7 @@ public static class CertificateNames
     internal static string User(StoreCluster cluster, string name, bool isOperator)
     {
         if (
-            cluster.Spec.Issuer(TlsSide.Client)?.CertManager?.IssuerRef is not { } issuer
+            cluster.Spec.Issuer(TlsSide.Client).CertManager?.IssuerRef is not { } issuer
             || (issuer.Kind == "Issuer" && !isOperator)
         )
             return name;
@@ -72,7 +72,7 @@ public static class CertificateNames
                 $"{host}.cluster.local",
                 "localhost",
                 "127.0.0.1",
-                .. cluster.Spec.Issuer(side)?.CertManager is null ? Array.Empty<string>() : [OfPeers(cluster)],
+                .. cluster.Spec.Issuer(side).CertManager is null ? Array.Empty<string>() : [OfPeers(cluster)],
             ];
         var service = Names.ClientService(name);
         return
@@ -122,7 +122,7 @@ public static class CertificateNames
     /// says.</summary>
     static IEnumerable<string> Added(ClusterView view, MemberName member) =>
         [
-            .. view.Spec.Tls?.ExtraSans ?? [],
+            .. view.Spec.Tls.ExtraSans ?? [],
             .. MemberService.AddressOf(view.Cluster, member) is { } address ? new[] { address } : [],
         ];
 

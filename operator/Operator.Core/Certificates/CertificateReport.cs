@@ -2,86 +2,85 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>status.tls: the certificates, and whether members were seen to show them.</summary>
+/// <summary>Builds status.tls.</summary>
 static class CertificateReport
 {
     public static TlsStatus? Build(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.Status.Tls is not { } latched || view.SecretsRefused is not null)
+        if (view.Status.ClusterToken is null || view.SecretsRefused is not null)
             return view.Status.Tls;
-        return latched with
+        var loaded =
+            from side in TlsSides.All
+            from member in diagnosis.Members
+            where WasPresented(view, member.Name, side)
+            select Mark(view, member.Name, side);
+        return new TlsStatus
         {
-            Certificates =
-            [
-                .. view
-                    .Spec.WithTls()
-                    .SelectMany(side => Side(diagnosis, side))
-                    .DistinctBy(certificate => certificate.Name)
-                    .OrderBy(certificate => certificate.Name, StringComparer.Ordinal),
-            ],
+            // Of those that are overdue, the one that expires first.
+            NextRenewal = TlsSides
+                .All.SelectMany(side => Certificates(diagnosis, side))
+                .OfType<CertificateStatus>()
+                .MinBy(one => (one.RenewAt > view.ObservedAt ? one.RenewAt : view.ObservedAt, one.NotAfter)),
+            Loaded = string.Join(' ', loaded) is { Length: > 0 } marks ? marks : null,
+            ClientRotation = view.Spec.Issuer(TlsSide.Client).IsSelfSigned ? ClientRotation(view) : null,
+            PeerRotation = view.Status.Rotation(TlsSide.Peer),
         };
     }
 
-    static IEnumerable<CertificateStatus> Side(Diagnosis diagnosis, TlsSide side)
-    {
-        var view = diagnosis.View;
-        if (view.Spec.Issuer(side)!.Provided is { } refs)
-        {
-            foreach (var given in GivenCertificates.Names(view.Spec.Issuer(side)!, side))
+    /// <summary>The end of the overlap follows spec.tls.caOverlapSeconds.</summary>
+    static RotationStatus? ClientRotation(ClusterView view) =>
+        view.Status.Rotation(TlsSide.Client) is { Phase: RotationStatus.WaitingForClients } waiting
+        && Authority.Read(view.Secret(CertificateNames.Authority(view.Name, TlsSide.Client))) is { Next: not null } ca
+            ? waiting with
             {
-                if (Leaf(view.Given.GetValueOrDefault(given)) is not { } leaf)
-                    continue;
-                yield return Of(
-                    given,
-                    leaf,
-                    given == refs.Member.Name
-                        ? diagnosis
-                            .Members.Where(member => member.Pod is not null)
-                            .All(member => Loaded(view, member.Name, side))
-                        : null
-                );
+                OverlapEndsAt = ClientOverlap.End(view, ca),
             }
+            : view.Status.Rotation(TlsSide.Client);
 
-            yield break;
-        }
-
-        var name = CertificateNames.Authority(view.Name, side);
-        if (Authority.Read(view.Secret(name)) is { } authority)
-            yield return Of(name, authority.Current, loaded: null);
-        foreach (var wanted in WantedCertificate.OfAll(diagnosis, side))
-        {
-            if (Leaf(view.Issued(side, wanted.Secret)) is { } leaf)
-                yield return Of(wanted.Secret, leaf, wanted.Member is { } member ? Loaded(view, member, side) : null);
-        }
-    }
-
-    static CertificateStatus Of(string name, Certificate certificate, bool? loaded) =>
-        new()
-        {
-            Name = name,
-            Serial = certificate.Serial,
-            NotAfter = certificate.NotAfter,
-            RenewAt = new DateTime(
-                certificate.RenewAt.Ticks - certificate.RenewAt.Ticks % TimeSpan.TicksPerSecond,
-                DateTimeKind.Utc
-            ),
-            Loaded = loaded,
-        };
-
-    /// <summary>Whether this member was seen to show the certificate that its Secret holds now, in this pass or
-    /// before.</summary>
-    public static bool Loaded(ClusterView view, MemberName member, TlsSide side)
+    static IEnumerable<CertificateStatus?> Certificates(Diagnosis diagnosis, TlsSide side)
     {
-        if (view.Shown(member, side) is not { Metadata.Name: { } name } secret || Leaf(secret) is not { } leaf)
-            return false;
-        return view.Handshakes.GetValueOrDefault((member, side))?.Serial is { } shown
-            ? shown == leaf.Serial
-            : view.Status.Tls?.Certificates?.Any(before =>
-                before.Name == name && before.Serial == leaf.Serial && before.Loaded == true
-            ) == true;
+        var (view, issuer) = (diagnosis.View, diagnosis.View.Spec.Issuer(side));
+        if (issuer.Provided is not null)
+            return GivenCertificates.Names(issuer, side).Select(name => Of(view.Given.GetValueOrDefault(name)));
+        var name = CertificateNames.Authority(view.Name, side);
+        var authority = issuer.IsSelfSigned ? Authority.Read(view.Secret(name)) : null;
+        // A CA that waits for clients is overdue on purpose, and has its own alert.
+        var waits = view.Status.Rotation(side)?.Phase == RotationStatus.WaitingForClients;
+        return WantedCertificate
+            .OfAll(diagnosis, side)
+            .Select(wanted => Of(view.Issued(side, wanted.Secret)))
+            .Append(Of(name, waits ? null : authority?.Current));
     }
 
-    static Certificate? Leaf(V1Secret? secret) =>
-        Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry);
+    static CertificateStatus? Of(V1Secret? secret) =>
+        secret is null ? null : Of(secret.Metadata.Name, CertificateSecret.Leaf(secret));
+
+    static CertificateStatus? Of(string name, Certificate? certificate) =>
+        certificate is { NotAfter: var notAfter, RenewAt: var renewAt }
+            ? new()
+            {
+                Name = name,
+                NotAfter = notAfter,
+                RenewAt = renewAt.AddTicks(-(renewAt.Ticks % TimeSpan.TicksPerSecond)),
+            }
+            : null;
+
+    /// <summary>Whether this member is known to use the certificate in its Secret, or needs none on this
+    /// side.</summary>
+    public static bool Loaded(ClusterView view, MemberName member, TlsSide side) =>
+        WasPresented(view, member, side)
+        || !ClientModes.ServesTls(view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Pod), side);
+
+    /// <summary>In a handshake of this reconcile or an earlier one.</summary>
+    static bool WasPresented(ClusterView view, MemberName member, TlsSide side) =>
+        CertificateSecret.Leaf(view.Shown(member, side)) is { } leaf
+        && (
+            view.Handshakes.GetValueOrDefault((member, side))?.Serial is { } presented
+                ? presented == leaf.Serial
+                : view.Status.Tls?.Loaded?.Contains(Mark(view, member, side), StringComparison.Ordinal) == true
+        );
+
+    static string Mark(ClusterView view, MemberName member, TlsSide side) =>
+        Fingerprint.Of($"{member} {side} {CertificateSecret.Leaf(view.Shown(member, side))?.Serial}")[..8];
 }

@@ -15,15 +15,13 @@ static class CertificateRules
     public static Decision Keep(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (!view.Spec.WithTls().Any())
-            return Decision.NothingToDo;
         if (view.SecretsRefused is { } unread)
             return new Decision.Halt(Reason.SecretsUnreadable, $"the certificates cannot be read: {unread}");
         Decision waiting = Decision.NothingToDo;
         Decision.Act? refused = null;
-        foreach (var side in view.Spec.WithTls())
+        foreach (var side in TlsSides.All)
         {
-            var decision = view.Spec.Issuer(side)! switch
+            var decision = view.Spec.Issuer(side) switch
             {
                 { IsSelfSigned: true } => Side(diagnosis, side),
                 { CertManager: not null } when ManagedCertificates.Next(diagnosis, side) is { } next => next,
@@ -94,13 +92,10 @@ static class CertificateRules
             return left.Metadata.DeletionTimestamp is null
                 ? new Step.DeleteSecret(wanted.Secret, left.Metadata.Uid)
                 : null;
-        var leaf = Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry);
-        // Without its key the authority is about to be replaced, and then the next one signs. Of one that is missing it
-        // does so before: its pod cannot start without, and AuthorityRotation would wait for that pod to trust the next
-        // authority.
-        var signer = leaf?.KeyPem is null && IsTold(diagnosis, side, authority) ? authority.Signer : authority.Current;
-        if (Flaw(view, wanted, leaf, authority) is { } flaw && signer.KeyPem is not null)
-            return new Step.IssueCertificate(wanted, authority, flaw);
+        var leaf = CertificateSecret.Leaf(secret);
+        var signer = Signer(diagnosis, wanted, leaf, authority);
+        if (Flaw(view, wanted, leaf, signer) is { } flaw && signer.KeyPem is not null)
+            return new Step.IssueCertificate(wanted, signer, authority.Bundle, flaw);
         return leaf is null || OwnedSecret.Text(secret!, CertificateSecret.AuthorityEntry) == authority.Bundle
             ? null
             : new Step.Apply(
@@ -113,6 +108,22 @@ static class CertificateRules
                     view.ObservedAt
                 )
             );
+    }
+
+    /// <summary>The current CA, with two exceptions during a rotation.</summary>
+    static Certificate Signer(Diagnosis diagnosis, WantedCertificate wanted, Certificate? leaf, Authority authority)
+    {
+        var view = diagnosis.View;
+        // Applications get their final certificate as soon as all members accept it: see ClientOverlap.
+        if (
+            authority.Next is { } next
+            && wanted.Secret == CertificateNames.Applications(view.Name)
+            && (leaf?.SignedBy == next.Key || !AuthorityRotation.IsAnnouncing(view, wanted.Side))
+        )
+            return next;
+        // If the current key is lost, the new CA issues missing certificates. A pod cannot start without one, and the
+        // rotation would wait for that pod.
+        return leaf?.KeyPem is null && IsTold(diagnosis, wanted.Side, authority) ? authority.Signer : authority.Current;
     }
 
     /// <summary>What cert-manager left, while it is being deleted and finalizers keep it; null when there is
@@ -146,16 +157,16 @@ static class CertificateRules
             );
 
     /// <summary>Why it has to be signed anew; null when it need not be.</summary>
-    public static string? Flaw(ClusterView view, WantedCertificate wanted, Certificate? leaf, Authority authority)
+    static string? Flaw(ClusterView view, WantedCertificate wanted, Certificate? leaf, Certificate signer)
     {
         if (leaf?.KeyPem is null)
             return "it is missing";
-        if (leaf.SignedBy != authority.Current.Key)
+        if (leaf.SignedBy != signer.Key)
             return "its authority is not the one in use";
         if (!leaf.Names.Order(StringComparer.Ordinal).SequenceEqual(wanted.Names.Order(StringComparer.Ordinal)))
             return "its names have changed";
         // It is never valid before its authority.
-        if (view.ObservedAt < leaf.NotBefore && view.ObservedAt >= authority.Current.NotBefore)
+        if (view.ObservedAt < leaf.NotBefore && view.ObservedAt >= signer.NotBefore)
             return "it is not valid yet: the clock that it was signed by was ahead";
         return view.ObservedAt >= leaf.RenewAt ? "it is old" : null;
     }
@@ -173,7 +184,7 @@ static class CertificateRules
     /// <summary>What is wrong with certificates that somebody else keeps or signs, in one word and in a sentence; null
     /// when all is well, and where the operator signs.</summary>
     public static (Reason Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side) =>
-        diagnosis.View.Spec.Issuer(side)! switch
+        diagnosis.View.Spec.Issuer(side) switch
         {
             { Provided: not null } => GivenCertificates.Flaw(diagnosis, side),
             { CertManager: not null } => ManagedCertificates.Flaw(diagnosis, side),
@@ -185,7 +196,7 @@ static class CertificateRules
     public static (Reason Reason, string Message)? Unmountable(Diagnosis diagnosis, MemberHealth member)
     {
         var view = diagnosis.View;
-        foreach (var side in view.Spec.WithTls())
+        foreach (var side in TlsSides.All)
         {
             if (view.Shown(member.Name, side) is not { } secret)
                 return (
@@ -193,7 +204,7 @@ static class CertificateRules
                     $"{member.Name} keeps running as it is: the Secret of its {side.Word()} certificate does not exist"
                 );
             if (
-                !view.Spec.Issuer(side)!.IsSelfSigned
+                !view.Spec.Issuer(side).IsSelfSigned
                 && (
                     CertificateFlaws.Of(secret, view.ObservedAt, serves: true)
                     ?? GivenCertificates.NotFor(secret, [member.Name.Host(view.Namespace)])

@@ -10,6 +10,9 @@ public static class CertificateSecret
     public const string KeyEntry = "tls.key";
     public const string AuthorityEntry = "ca.crt";
 
+    /// <inheritdoc cref="Certificate.Read(V1Secret, string, string)"/>
+    public static Certificate? Leaf(V1Secret? secret) => Certificate.Read(secret, CertificateEntry, KeyEntry);
+
     /// <summary>A certificate with its key and whom to trust, in the form that Ingress controllers, cert-manager and
     /// clients know.</summary>
     public static V1Secret OfLeaf(

@@ -8,7 +8,7 @@ public static class GivenCertificates
 {
     /// <summary>Names of the Secrets that have to be read.</summary>
     public static IEnumerable<string> Names(StoreClusterSpec spec) =>
-        spec.WithTls().SelectMany(side => Names(spec.Issuer(side)!, side)).Distinct(StringComparer.Ordinal);
+        TlsSides.All.SelectMany(side => Names(spec.Issuer(side), side)).Distinct(StringComparer.Ordinal);
 
     /// <summary>The members' first. To peers the operator shows nothing.</summary>
     public static IEnumerable<string> Names(IssuerSpec issuer, TlsSide side) =>
@@ -24,7 +24,7 @@ public static class GivenCertificates
     internal static (Reason Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
-        var (issuer, path) = (view.Spec.Issuer(side)!, $"spec.tls.{side.Word()}.issuer.provided");
+        var (issuer, path) = (view.Spec.Issuer(side), $"spec.tls.{side.Word()}.issuer.provided");
         foreach (var name in Names(issuer, side))
         {
             if (!view.Given.TryGetValue(name, out var secret))
@@ -45,7 +45,7 @@ public static class GivenCertificates
     /// <param name="secret">With a certificate that has no other flaw.</param>
     internal static (Reason Reason, string Message)? NotFor(V1Secret secret, IEnumerable<string> hosts)
     {
-        var names = Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry)!.Names;
+        var names = CertificateSecret.Leaf(secret)!.Names;
         return hosts.FirstOrDefault(host => !names.Any(name => IsFor(name, host))) is { } missing
             ? (
                 Reason.SecretInvalid,

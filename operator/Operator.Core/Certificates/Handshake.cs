@@ -13,15 +13,15 @@ public sealed record WantedHandshake(MemberName Member, TlsSide Side, bool ByNex
     /// none at rest.</summary>
     public static IEnumerable<WantedHandshake> Of(ClusterView view)
     {
-        foreach (var side in view.Spec.WithTls())
+        foreach (var side in TlsSides.All)
         {
-            var announcing =
-                view.Status.Tls?.Of(side)?.Rotation?.Phase == RotationStatus.Announcing
-                && Authority.Read(view.Secret(CertificateNames.Authority(view.Name, side)))?.Next is not null;
+            var announcing = AuthorityRotation.IsAnnouncing(view, side);
             foreach (var pod in view.Pods)
             {
                 if (
                     MemberName.OfPod(view.Name, pod.Metadata.Name) is { } member
+                    && pod.Status is { Phase: "Running", PodIP.Length: > 0 }
+                    && ClientModes.ServesTls(pod, side)
                     && (announcing || !CertificateReport.Loaded(view, member, side))
                 )
                     yield return new WantedHandshake(member, side, announcing);

@@ -12,12 +12,10 @@ public static class Lifetime
 
     /// <summary>Of a leaf of this side.</summary>
     public static TimeSpan OfLeaf(StoreClusterSpec spec, TlsSide side) =>
-        TimeSpan.FromHours(spec.Issuer(side)?.SelfSigned?.ValidityHours ?? SelfSignedSpec.DefaultValidityHours);
+        TimeSpan.FromHours(spec.Issuer(side).SelfSigned?.ValidityHours ?? SelfSignedSpec.DefaultValidityHours);
 
     public static TimeSpan OfAuthority(StoreClusterSpec spec, TlsSide side) =>
-        TimeSpan.FromHours(
-            spec.Issuer(side)?.SelfSigned?.AuthorityValidityHours ?? SelfSignedSpec.DefaultAuthorityValidityHours
-        );
+        TimeSpan.FromHours(spec.Issuer(side).SelfSigned?.CAValidityHours ?? SelfSignedSpec.DefaultCAValidityHours);
 
     /// <summary>In the largest unit that fits: 21600 is 6h, and 90 is 90s.</summary>
     public static string Words(long seconds) =>

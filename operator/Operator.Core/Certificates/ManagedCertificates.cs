@@ -18,6 +18,14 @@ public static class ManagedCertificates
         var view = diagnosis.View;
         if (view.ManagedRefused is not null)
             return null;
+        // Left by a selfSigned issuer. cert-manager would write into it, and it would still count as the operator's.
+        var former = WantedCertificate
+            .OfAll(diagnosis, side)
+            .Select(wanted => view.Secret(wanted.Secret)?.Metadata)
+            .Where(secret => secret is { DeletionTimestamp: null })
+            .Select(secret => new Step.DeleteSecret(secret!.Name, secret.Uid));
+        if (view.First(former) is { } delete)
+            return delete;
         string? waiting = null;
         var missing = WantedCertificate
             .OfAll(diagnosis, side)
@@ -56,10 +64,7 @@ public static class ManagedCertificates
         var ready = Conditions.Find(managed?.Status?.Conditions, "Ready");
         var behind =
             ready is not null && (ready.Status != "True" || ready.ObservedGeneration < managed!.Metadata.Generation);
-        if (
-            !behind
-            && Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry) is not null
-        )
+        if (!behind && CertificateSecret.Leaf(secret) is not null)
             return null;
         var says = ready is { Status: not "True" }
             ? $"it says {ready.Reason}: {ready.Message}"
@@ -81,10 +86,7 @@ public static class ManagedCertificates
                 view.Managed.FirstOrDefault(item => item.Metadata.Name == wanted.Secret),
                 secret
             );
-            if (
-                pending is not null
-                && Certificate.Read(secret, CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry) is null
-            )
+            if (pending is not null && CertificateSecret.Leaf(secret) is null)
                 return (Reason.CertificatePending, pending);
             if (OwnedSecret.Text(secret, CertificateSecret.AuthorityEntry) is null)
                 return (
@@ -109,7 +111,7 @@ public static class ManagedCertificates
 
     public static ManagedCertificate Build(StoreCluster cluster, WantedCertificate wanted)
     {
-        var spec = cluster.Spec.Issuer(wanted.Side)!.CertManager!;
+        var spec = cluster.Spec.Issuer(wanted.Side).CertManager!;
         var addresses = wanted.Names.Where(CertificateNames.IsAddress).ToList();
         return AppliedMark.Stamp(
             cluster,

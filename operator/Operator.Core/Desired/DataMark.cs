@@ -12,14 +12,7 @@ namespace Operator.Core;
 /// <param name="Bootstrap">Names what the cluster began with; null when it began empty.</param>
 /// <param name="Removed">Null while its member is one. Others have its data then, and this is what is to become of the
 /// volume: Delete or Retain; or <see cref="Leaving"/>, or <see cref="Repaired"/>.</param>
-public sealed record DataMark(
-    string Token,
-    int Epoch,
-    string PeerScheme,
-    string? ClusterId,
-    string? Bootstrap,
-    string? Removed
-)
+public sealed record DataMark(string Token, int Epoch, string? ClusterId, string? Bootstrap, string? Removed)
 {
     /// <summary>Written before the member is taken out of the list, and until nothing of it runs. Status says the same,
     /// but goes with the StoreCluster:
@@ -38,14 +31,7 @@ public sealed record DataMark(
 
     /// <summary>Of the data that this cluster's members write.</summary>
     public static DataMark Of(StoreCluster cluster, string token) =>
-        new(
-            token,
-            cluster.Status?.Epoch ?? 1,
-            cluster.Spec.Scheme(TlsSide.Peer),
-            cluster.Status?.ClusterId,
-            cluster.Status?.Bootstrap,
-            Removed: null
-        );
+        new(token, cluster.Status?.Epoch ?? 1, cluster.Status?.ClusterId, cluster.Status?.Bootstrap, Removed: null);
 
     /// <summary>Null when the claim says nothing: an operator that did not write marks yet has made it.</summary>
     public static DataMark? Of(V1PersistentVolumeClaim claim)
@@ -59,7 +45,6 @@ public sealed record DataMark(
                 int.TryParse(Text(Annotations.Epoch), NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
                     ? epoch
                     : 1,
-                Text(Annotations.PeerScheme) ?? "http",
                 Text(Annotations.ClusterId),
                 Text(Annotations.Bootstrap),
                 Text(Annotations.Removed)
@@ -75,7 +60,6 @@ public sealed record DataMark(
         {
             [Annotations.ClusterToken] = Token,
             [Annotations.Epoch] = Epoch > 1 ? Epoch.ToString(CultureInfo.InvariantCulture) : null,
-            [Annotations.PeerScheme] = PeerScheme,
             [Annotations.ClusterId] = ClusterId,
             [Annotations.Bootstrap] = Bootstrap,
             [Annotations.Removed] = Removed,

@@ -62,7 +62,7 @@ static class InheritedMetadata
         IEnumerable<IKubernetesObject<V1ObjectMeta>> items =
         [
             .. diagnosis.Members.Select(member => member.Claim).OfType<V1PersistentVolumeClaim>(),
-            .. view.Secrets.Where(view.Owns),
+            .. view.Secrets.Where(view.Manages),
         ];
         return view.First(
             items

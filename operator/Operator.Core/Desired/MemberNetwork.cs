@@ -14,8 +14,9 @@ public static class MemberNetwork
 {
     const string NamespaceName = "kubernetes.io/metadata.name";
 
-    public static V1NetworkPolicy Build(StoreCluster cluster, Neighbours neighbours)
+    public static V1NetworkPolicy Build(ClusterView view, Neighbours neighbours)
     {
+        var cluster = view.Cluster;
         var members = new V1LabelSelector { MatchLabels = Labels.Selector(cluster.Metadata.Name) };
         return AppliedMark.Stamp(
             cluster,
@@ -42,15 +43,15 @@ public static class MemberNetwork
                             [In(neighbours.Operator)],
                             [
                                 Ports.Client,
-                                // To see which certificates they show one another. In clear nobody is asked who he is.
-                                .. cluster.Spec.Issuer(TlsSide.Peer) is null ? Array.Empty<int>() : [Ports.Peer],
+                                // To observe which peer certificate a member presents.
+                                Ports.Peer,
                                 Ports.Metrics,
                                 Ports.Agent,
                                 Ports.AgentControl,
                             ]
                         ),
                         Rule(Monitoring(neighbours), Ports.Metrics, Ports.Agent),
-                        Rule(Clients(cluster), Ports.Client),
+                        Rule(Clients(view), Ports.Client),
                     ],
                 },
             }
@@ -58,13 +59,13 @@ public static class MemberNetwork
     }
 
     /// <summary>Null is everybody.</summary>
-    static List<V1NetworkPolicyPeer>? Clients(StoreCluster cluster)
+    static List<V1NetworkPolicyPeer>? Clients(ClusterView view)
     {
-        var spec = cluster.Spec;
+        var spec = view.Spec;
         // That a password is wanted keeps nobody out before it is asked for.
         var proven =
-            (spec.WantsAuth && cluster.Status?.Auth?.RootSecretVersion is not null)
-            || spec.Tls?.Client is { Mode: ClientTlsSpec.Mutual };
+            (spec.WantsAuth && view.Status.Auth?.RootSecretVersion is not null)
+            || ClientModes.RequireCertificates(view);
         if (
             spec.Network.Clients == NetworkSpec.Everywhere
             || (

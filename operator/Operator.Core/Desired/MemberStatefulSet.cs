@@ -30,8 +30,7 @@ public static class MemberStatefulSet
         string clusterToken,
         string image,
         V1StatefulSet? made = null,
-        PlatformPolicy? platform = null,
-        bool keepsNetworkPolicy = false
+        PlatformPolicy? platform = null
     )
     {
         var labels = Labels.OfCluster(cluster.Metadata.Name);
@@ -42,12 +41,11 @@ public static class MemberStatefulSet
         pod.Containers[0].Args = [.. Arguments(cluster, member, ticket, clusterToken), .. pod.Containers[0].Args];
         pod.Containers[0].Env =
         [
-            .. Variables(isGuarded: keepsNetworkPolicy && cluster.Spec.Issuer(TlsSide.Peer) is null),
+            // Velero can restore members into another namespace, where they start before the operator reconciles them.
+            // Their logs contain the old peer URLs, so the pod supplies its own namespace.
+            FieldVariable.Of("STORE_PEER_NAMESPACE", "metadata.namespace"),
             .. pod.Containers[0].Env ?? [],
         ];
-        // No member is restarted for it.
-        if (cluster.Spec.Backup is not null)
-            pod.Containers[1].Env = [.. pod.Containers[1].Env, AgentContainer.RequestToken(clusterToken)];
         if (RestoreContainer.Build(cluster, member, ticket, clusterToken, image, platform ?? new()) is { } restore)
             pod.InitContainers = [restore, .. pod.InitContainers ?? []];
         if (EtcdCopyContainer.Build(cluster, member, ticket, clusterToken, image) is { } copy)
@@ -237,27 +235,21 @@ public static class MemberStatefulSet
             [
                 new V1VolumeMount { Name = "data", MountPath = "/data" },
                 new V1VolumeMount { Name = "tmp", MountPath = "/tmp" },
-                .. MemberTls.Mounts(cluster.Spec),
+                .. TlsSides.All.Select(MemberTls.Mount),
             ],
         };
 
     static List<string> Arguments(StoreCluster cluster, MemberName member, Ticket ticket, string clusterToken)
     {
-        var (space, client, peer) = (
-            cluster.Metadata.NamespaceProperty,
-            cluster.Spec.Scheme(TlsSide.Client),
-            cluster.Spec.Scheme(TlsSide.Peer)
-        );
+        var (space, client) = (cluster.Metadata.NamespaceProperty, ClientModes.Scheme(cluster.Spec.Tls.Client.Mode));
         return
         [
             $"--name={member}",
             // A folder below the mount point, because the volume's own root may hold lost+found and belongs to root.
             $"--data-dir=/data/{member}",
-            // 0.0.0.0 and not [::]: a node without IPv6 refuses the latter.
-            $"--listen-client-urls={client}://0.0.0.0:{Ports.Client}",
             $"--advertise-client-urls={member.ClientUrl(space, client)}{Outside(cluster, member, client)}",
-            $"--listen-peer-urls={peer}://0.0.0.0:{Ports.Peer}",
-            $"{PeerUrlFlag}{member.PeerUrl(space, peer)}",
+            $"--listen-peer-urls=https://0.0.0.0:{Ports.Peer}",
+            $"{PeerUrlFlag}{member.PeerUrl(space)}",
             // Probes and Prometheus have no certificates; what is told here is no secret.
             $"--listen-metrics-urls=http://0.0.0.0:{Ports.Metrics}",
             $"--initial-cluster={ticket.InitialCluster}",
@@ -265,18 +257,6 @@ public static class MemberStatefulSet
             $"--initial-cluster-token={clusterToken}",
             .. ticket.Kind == TicketKind.Forced ? [Ticket.ForceFlag] : Array.Empty<string>(),
         ];
-    }
-
-    /// <summary>Variables and no flags: older versions of the store refuse flags that they do not know.</summary>
-    /// <param name="isGuarded">The NetworkPolicy keeps others off the peers' port. Without it the store guards its
-    /// passwords itself.</param>
-    static IEnumerable<V1EnvVar> Variables(bool isGuarded)
-    {
-        if (isGuarded)
-            yield return new V1EnvVar { Name = "STORE_ALLOW_OPEN_PEERS", Value = "true" };
-        // Velero brings StatefulSets and volumes into other namespaces, and pods start before any operator looks. By
-        // their log alone they would look for one another where they came from. So the pod itself says where it is.
-        yield return FieldVariable.Of("STORE_PEER_NAMESPACE", "metadata.namespace");
     }
 
     static string Outside(StoreCluster cluster, MemberName member, string scheme)

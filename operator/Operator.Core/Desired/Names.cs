@@ -39,6 +39,9 @@ public static class Annotations
     /// again.</summary>
     public const string Applied = "storecluster.io/applied";
 
+    /// <summary>The annotations of a StoreCluster that the operator reads.</summary>
+    public static readonly IReadOnlyList<string> Requests = [ConfirmCARotation];
+
     /// <summary>On a StatefulSet: <c>form</c>, <c>join</c> or <c>sealed</c>. See <see cref="Ticket"/>.</summary>
     public const string Ticket = "storecluster.io/ticket";
 
@@ -58,8 +61,8 @@ public static class Annotations
     /// <summary>On a volume claim: the store's id of the cluster, once it has formed.</summary>
     public const string ClusterId = "storecluster.io/cluster-id";
 
-    /// <summary>On a volume claim: http or https, as members know one another by their URLs.</summary>
-    public const string PeerScheme = "storecluster.io/peer-scheme";
+    /// <summary>On a StoreCluster: confirms that no client depends on the client CA with this key ID any more.</summary>
+    public const string ConfirmCARotation = "storecluster.io/confirm-ca-rotation";
 
     /// <summary>On a volume claim: names what the cluster began with; absent when it began empty.</summary>
     public const string Bootstrap = "storecluster.io/bootstrap";
@@ -154,6 +157,12 @@ public static class Labels
             [Cluster] = member.Cluster,
             [Member] = member.ToString(),
         };
+
+    /// <summary>A Secret that can outlive its StoreCluster omits the same labels as a PVC, for the same reason.</summary>
+    public static Dictionary<string, string> OfSecret(string cluster, string secret) =>
+        SecretRetention.Covers(cluster, secret)
+            ? new() { [ManagedBy] = Operator, [Cluster] = cluster }
+            : OfCluster(cluster);
 
     /// <summary>What selects every member's pod, and what a Service or a budget selects by.</summary>
     public static Dictionary<string, string> Selector(string cluster) => new() { [Cluster] = cluster };

@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>A Secret of the operator's making, with entries of text. It goes with the StoreCluster.</summary>
+/// <summary>A Secret with text entries that the operator creates.</summary>
 public static class OwnedSecret
 {
     /// <param name="version">The resource version that it replaces; null when whatever is there gives way.</param>
@@ -26,11 +26,14 @@ public static class OwnedSecret
                 Name = name,
                 NamespaceProperty = cluster.Metadata.NamespaceProperty,
                 ResourceVersion = version,
-                Labels = Labels.OfCluster(cluster.Metadata.Name),
+                Labels = Labels.OfSecret(cluster.Metadata.Name, name),
                 Annotations = cluster.Status?.ClusterToken is { } token
                     ? new Dictionary<string, string> { [Annotations.ClusterToken] = token }
                     : null,
-                OwnerReferences = [Labels.Owner(cluster)],
+                OwnerReferences =
+                    cluster.Spec.DeletesData || !SecretRetention.Covers(cluster.Metadata.Name, name)
+                        ? [Labels.Owner(cluster)]
+                        : null,
             },
             Data = entries
                 .Where(entry => entry.Value is not null)

@@ -21,25 +21,20 @@ namespace Operator.Core;
 /// </remarks>
 public sealed record Ticket(TicketKind Kind, string InitialCluster)
 {
-    /// <param name="scheme">Of the peers' URLs.</param>
-    public static Ticket Form(MemberName member, string @namespace, string scheme = "http") =>
-        new(TicketKind.Form, Entry(member, @namespace, scheme));
+    public static Ticket Form(MemberName member, string @namespace) => new(TicketKind.Form, Entry(member, @namespace));
 
-    /// <inheritdoc cref="Form"/>
-    public static Ticket Sealed(MemberName member, string @namespace, string scheme = "http") =>
-        new(TicketKind.Sealed, Entry(member, @namespace, scheme));
+    public static Ticket Sealed(MemberName member, string @namespace) =>
+        new(TicketKind.Sealed, Entry(member, @namespace));
 
     /// <summary>For the last one of a cluster that has lost its quorum for good (<see cref="RepairRules"/>).</summary>
-    /// <inheritdoc cref="Form"/>
-    public static Ticket Forced(MemberName member, string @namespace, string scheme = "http") =>
-        new(TicketKind.Forced, Entry(member, @namespace, scheme));
+    public static Ticket Forced(MemberName member, string @namespace) =>
+        new(TicketKind.Forced, Entry(member, @namespace));
 
     /// <summary>Has the store remove everybody else at its start.</summary>
     public const string ForceFlag = "--force-new-cluster=true";
 
     /// <summary>For a member that has been added: everybody in the list, itself included.</summary>
-    /// <inheritdoc cref="Form"/>
-    public static Ticket Join(Membership membership, string @namespace, string scheme = "http") =>
+    public static Ticket Join(Membership membership, string @namespace) =>
         new(
             TicketKind.Join,
             string.Join(
@@ -47,7 +42,7 @@ public sealed record Ticket(TicketKind Kind, string InitialCluster)
                 membership
                     .Members.Where(member => member.Name is not null)
                     .OrderBy(member => member.Name!.Value.Number)
-                    .Select(member => Entry(member.Name!.Value, @namespace, scheme))
+                    .Select(member => Entry(member.Name!.Value, @namespace))
             )
         );
 
@@ -68,8 +63,7 @@ public sealed record Ticket(TicketKind Kind, string InitialCluster)
             : null;
     }
 
-    static string Entry(MemberName member, string @namespace, string scheme) =>
-        $"{member}={member.PeerUrl(@namespace, scheme)}";
+    static string Entry(MemberName member, string @namespace) => $"{member}={member.PeerUrl(@namespace)}";
 }
 
 public enum TicketKind

@@ -45,8 +45,7 @@ public static class EtcdCopyContainer
                 $"--name={member}",
                 $"--data-dir=/data/{member}",
                 $"--initial-cluster-token={clusterToken}",
-                "--initial-advertise-peer-urls="
-                    + member.PeerUrl(cluster.Metadata.NamespaceProperty, cluster.Spec.Scheme(TlsSide.Peer)),
+                "--initial-advertise-peer-urls=" + member.PeerUrl(cluster.Metadata.NamespaceProperty),
             ],
             Env =
             [

@@ -55,7 +55,7 @@ public sealed record ClusterView
     /// <summary>Objects of the names above that are there and cannot be read, with what is wrong.</summary>
     public IReadOnlyList<string> Unreadable { get; init; } = [];
 
-    /// <summary>Those with the cluster's label; read only for clusters with TLS.</summary>
+    /// <summary>Those with the cluster's label.</summary>
     public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
 
     /// <summary>cert-manager's Certificates with the cluster's label; read only where it signs.</summary>
@@ -168,12 +168,11 @@ public sealed record ClusterView
     public DateTime? RecoverableUntil =>
         Spec.Backup is null ? null : Agents.Authority()?.RecoverableTo?.UtcDateTime ?? Status.Backup?.RecoverableUntil;
 
-    /// <summary>The scheme of peer URLs: https or http.</summary>
-    public string PeerScheme => Spec.Scheme(TlsSide.Peer);
-
-    /// <summary>Null when it is not there, or is somebody else's.</summary>
+    /// <summary>Null if it does not exist or belongs to another owner.</summary>
     public V1Secret? Secret(string name) =>
-        Secrets.FirstOrDefault(secret => secret.Metadata.Name == name && Owns(secret));
+        Secrets.FirstOrDefault(secret => secret.Metadata.Name == name && Manages(secret));
+
+    public bool Manages(V1Secret secret) => Owns(secret) || SecretRetention.IsReleased(this, secret);
 
     /// <summary>The Secret that a member shows on a side; null when it is not there.</summary>
     public V1Secret? Shown(MemberName member, TlsSide side) =>

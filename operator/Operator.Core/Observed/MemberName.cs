@@ -15,10 +15,9 @@ public readonly record struct MemberName(string Cluster, int Number) : IComparab
     /// cluster.local.</summary>
     public string Host(string @namespace) => $"{Pod}.{Names.PeerService(Cluster)}.{@namespace}.svc";
 
-    public string PeerUrl(string @namespace, string scheme = "http") => $"{scheme}://{Host(@namespace)}:{Ports.Peer}";
+    public string PeerUrl(string @namespace) => $"https://{Host(@namespace)}:{Ports.Peer}";
 
-    public string ClientUrl(string @namespace, string scheme = "http") =>
-        $"{scheme}://{Host(@namespace)}:{Ports.Client}";
+    public string ClientUrl(string @namespace, string scheme) => $"{scheme}://{Host(@namespace)}:{Ports.Client}";
 
     /// <summary>Reads <c>orders-3</c>; null for names that are not a member of this cluster.</summary>
     public static MemberName? Parse(string cluster, string? name)

@@ -14,7 +14,7 @@ public abstract partial record Step
         public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
             status with
             {
-                Tls = status.Tls!.With(Side, status.Tls.Of(Side)! with { Rotation = Rotation }),
+                Tls = (status.Tls ?? new()).With(Side, Rotation),
             };
     }
 
@@ -23,7 +23,7 @@ public abstract partial record Step
         public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
             status with
             {
-                Tls = status.Tls!.With(Side, status.Tls.Of(Side)! with { Rotation = null }),
+                Tls = status.Tls?.With(Side, rotation: null),
             };
     }
 
@@ -33,7 +33,8 @@ public abstract partial record Step
     public sealed record MintAuthority(TlsSide Side, Authority? Beside, string? Version) : CertificateChange;
 
     /// <summary>Makes a key and signs a certificate for it.</summary>
-    public sealed record IssueCertificate(WantedCertificate Wanted, Authority Authority, string Why) : CertificateChange
+    public sealed record IssueCertificate(WantedCertificate Wanted, Certificate Signer, string Bundle, string Why)
+        : CertificateChange
     {
         public override string ToString() => $"IssueCertificate {Wanted.Secret}: {Why}";
     }
@@ -41,6 +42,9 @@ public abstract partial record Step
     /// <summary>Has a pod's kubelet bring what its Secrets hold now: see <see cref="CertificateDelivery"/>.</summary>
     /// <param name="Contents">Their fingerprint, which goes to the pod as an annotation.</param>
     public sealed record RefreshPod(string Pod, string Uid, string Contents) : CertificateChange;
+
+    /// <summary>See <see cref="SecretRetention"/>.</summary>
+    public sealed record OwnSecret(string Secret, string Uid, bool Owned) : CertificateChange;
 
     public sealed record DeleteSecret(string Secret, string Uid) : CertificateChange;
 

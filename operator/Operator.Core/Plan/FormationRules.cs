@@ -32,7 +32,6 @@ static class FormationRules
                 // Above all that is there, so that this is the one which an applied StoreCluster goes on with next
                 // time.
                 Epoch = left.Count > 0 ? left.Max(data => data.Mark.Epoch) + 1 : begun?.Epoch,
-                Tls = TlsSides.Latch(view.Spec),
                 Bootstrap = BootstrapValidation.Latch(view.Spec),
                 Restore = view.Spec.Bootstrap?.Restore?.Backup is null
                     ? null
@@ -134,13 +133,12 @@ static class FormationRules
         var claims = HoldingData(view, view.Claims.Where(claim => DataMark.Of(claim) is null));
         if (claims.Count == 0 || view.Spec.Bootstrap is { Restore: not null } or { Etcd: not null })
             return null;
-        var scheme = view.PeerScheme == "https" ? $" {Annotations.PeerScheme}=https" : "";
         return new Decision.Halt(
             Reason.VolumesKept,
             "volume claims have the names of this cluster's, and do not say whose data they hold. Each has to have the"
                 + " volume that the claim of its name had before: a member finds no other's data. To go on with that"
                 + $" data, run kubectl annotate pvc {string.Join(' ', claims.Select(claim => claim.Name))}"
-                + $" -n {view.Namespace} {Annotations.ClusterToken}={claims[0].Uid}{scheme}. To start empty and keep"
+                + $" -n {view.Namespace} {Annotations.ClusterToken}={claims[0].Uid}. To start empty and keep"
                 + $" them, run it with {Annotations.Removed}={RetentionPolicySpec.Retain} at the end. Are they empty?"
                 + " Then delete them: the operator makes its own"
         );
@@ -157,16 +155,6 @@ static class FormationRules
                     + "To go on with them, set spec.bootstrap.etcd.switchOver: true. To copy etcd anew and keep"
                     + $" them, {LeaveAlone(view, kept)}"
             );
-        if (kept.Mark.PeerScheme != view.PeerScheme)
-            return new Decision.Halt(
-                Reason.VolumesKept,
-                $"volumes of cluster {kept.Mark.ClusterId ?? "that never formed"} are kept"
-                    + $" ({string.Join(", ", kept.Members.Select(member => member.Claim))}), whose members talk"
-                    + $" {kept.Mark.PeerScheme}. "
-                    + "To use them, delete this StoreCluster and apply it"
-                    + $" {(kept.Mark.PeerScheme == "https" ? "with" : "without")} spec.tls.peer. "
-                    + $"To start empty and keep them, {LeaveAlone(view, kept)}"
-            );
         // Somebody may have left later data aside. What serves now is what an applied StoreCluster goes on with next
         // time, also when it does not name that data any more.
         var aside = left.Where(data => data.Formed && data.Mark.Token != kept.Mark.Token);
@@ -175,7 +163,6 @@ static class FormationRules
             new Step.MintToken(kept.Mark.Token)
             {
                 Epoch = epoch > 1 ? epoch : null,
-                Tls = TlsSides.Latch(view.Spec),
                 Bootstrap = kept.Mark.Bootstrap,
                 Kept = kept,
             }
@@ -259,20 +246,10 @@ static class FormationRules
         if (seed.Set is null)
             return new Decision.Act(
                 new Step.Apply(
-                    WantedStatefulSet.Member(
-                        view,
-                        seed.Name,
-                        Ticket.Form(seed.Name, view.Namespace, view.PeerScheme),
-                        set: null
-                    )
+                    WantedStatefulSet.Member(view, seed.Name, Ticket.Form(seed.Name, view.Namespace), set: null)
                 )
             );
-        var rendered = WantedStatefulSet.Member(
-            view,
-            seed.Name,
-            Ticket.Form(seed.Name, view.Namespace, view.PeerScheme),
-            seed.Set
-        );
+        var rendered = WantedStatefulSet.Member(view, seed.Name, Ticket.Form(seed.Name, view.Namespace), seed.Set);
         if (
             seed is { HasWantedTemplate: false, Pod.Metadata.DeletionTimestamp: null }
             && PodTrial.Of(view, rendered) is { } tried

@@ -169,9 +169,7 @@ static class MembershipRules
                 Reason.ChangePending,
                 $"member {pending.Id:x} of the list has yet to become a voter"
             );
-        return new Decision.Act(
-            new Step.AddLearner(member, member.PeerUrl(diagnosis.View.Namespace, diagnosis.View.PeerScheme))
-        );
+        return new Decision.Act(new Step.AddLearner(member, member.PeerUrl(diagnosis.View.Namespace)));
     }
 
     static bool CaughtUp(Diagnosis diagnosis, MemberHealth learner) =>

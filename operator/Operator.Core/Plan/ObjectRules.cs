@@ -21,7 +21,7 @@ static class ObjectRules
         if (view.Neighbours is not { } neighbours)
             return Decision.NothingToDo;
         if (view.Spec.Network.Policy != NetworkSpec.None)
-            return Keep(MemberNetwork.Build(view.Cluster, neighbours), view.NetworkPolicies) ?? Decision.NothingToDo;
+            return Keep(MemberNetwork.Build(view, neighbours), view.NetworkPolicies) ?? Decision.NothingToDo;
         var unwanted = view.NetworkPolicies.FirstOrDefault(policy =>
             policy.Metadata is { DeletionTimestamp: null } metadata && metadata.Name == Names.Network(view.Name)
         );
@@ -95,18 +95,14 @@ static class ObjectRules
     static Ticket? MissingTicket(ClusterView view, MemberHealth member) =>
         member.Listed switch
         {
-            { Started: false } => Ticket.Join(view.Membership!, view.Namespace, view.PeerScheme),
-            { Started: true } => Ticket.Sealed(member.Name, view.Namespace, view.PeerScheme),
+            { Started: false } => Ticket.Join(view.Membership!, view.Namespace),
+            { Started: true } => Ticket.Sealed(member.Name, view.Namespace),
             // Nobody can read the member list: with its volume back, a member that we knew may be what the quorum
             // lacks.
             null
                 when view.Membership is null
                     && member.Claim is { } claim
-                    && DataMark.Of(claim) is not { IsRemoved: true } => Ticket.Sealed(
-                member.Name,
-                view.Namespace,
-                view.PeerScheme
-            ),
+                    && DataMark.Of(claim) is not { IsRemoved: true } => Ticket.Sealed(member.Name, view.Namespace),
             null => null,
         };
 
@@ -145,6 +141,7 @@ static class ObjectRules
                     .OfType<V1PersistentVolumeClaim>()
                     .Where(claim => claim.Metadata.DeletionTimestamp is null && !view.Owns(claim))
                     .Select(claim => new Step.OwnClaim(claim.Metadata.Name, claim.Metadata.Uid, Owned: true))
+                    .Concat(SecretRetention.Changes(view, owned: true))
             ) ?? Decision.NothingToDo
             : Decision.NothingToDo;
     }

@@ -97,7 +97,7 @@ static class RepairRules
             return mark;
         if (servesAlone)
             return new Decision.Act(new Step.FinishRepair());
-        return Give(diagnosis, member, Ticket.Forced(member.Name, view.Namespace, view.PeerScheme))
+        return Give(diagnosis, member, Ticket.Forced(member.Name, view.Namespace))
             ?? (
                 member.Pod is { Metadata.DeletionTimestamp: null } pod && !IsForced(pod)
                     ? Restart(member, pod, "it is to go on without the lost members")
@@ -120,7 +120,7 @@ static class RepairRules
     {
         if (member.Pod is not { } pod || !IsForced(pod))
             return Decision.NothingToDo;
-        return Give(diagnosis, member, Ticket.Sealed(member.Name, diagnosis.View.Namespace, diagnosis.View.PeerScheme))
+        return Give(diagnosis, member, Ticket.Sealed(member.Name, diagnosis.View.Namespace))
             ?? (
                 pod.Metadata.DeletionTimestamp is null
                     ? Restart(member, pod, "it serves alone, and others may join")

@@ -69,7 +69,7 @@ static class RestorationRules
     static V1PersistentVolumeClaim NextVolume(ClusterView view)
     {
         var next = Numbers.Next(view);
-        var ticket = Ticket.Sealed(next, view.Namespace, view.PeerScheme);
+        var ticket = Ticket.Sealed(next, view.Namespace);
         var claim = WantedStatefulSet.Member(view, next, ticket, set: null).Spec.VolumeClaimTemplates[0];
         (claim.Metadata.Name, claim.Metadata.NamespaceProperty) = (next.Claim, view.Namespace);
         return claim;

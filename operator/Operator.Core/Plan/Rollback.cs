@@ -25,12 +25,15 @@ static class Rollback
     }
 
     /// <summary>With the size of volumes that is in force. Members keep theirs when the spec asks for less, and the
-    /// quota follows them.</summary>
+    /// quota follows them. Also with a client mode that the running members are compatible with.</summary>
     static StoreCluster Sized(ClusterView view) =>
         view.Cluster with
         {
             SmallestVolume = VolumeRules.Smallest(view),
-            Spec = view.Spec with { Storage = view.Spec.Storage with { Size = VolumeRules.SizeOfNext(view) } },
+            Spec = ClientModes.Compatible(view.Spec, view) with
+            {
+                Storage = view.Spec.Storage with { Size = VolumeRules.SizeOfNext(view) },
+            },
         };
 
     /// <summary>The wanted StoreCluster with everything that a pod is made from as it was when all served last. Only
@@ -41,7 +44,7 @@ static class Rollback
         return (
             sized with
             {
-                Spec = PodsOf(GuardedJson.ReadSpec(update.StableSpec!), sized.Spec),
+                Spec = ClientModes.Compatible(PodsOf(GuardedJson.ReadSpec(update.StableSpec!), sized.Spec), view),
             },
             update.StableImage!
         );

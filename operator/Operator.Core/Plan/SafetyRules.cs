@@ -137,7 +137,7 @@ static class SafetyRules
             .StatefulSets.Concat<IKubernetesObject<V1ObjectMeta>>(view.Services)
             .Concat(view.Budgets)
             .Concat(view.NetworkPolicies)
-            .Concat(view.Secrets)
+            .Concat(view.Secrets.Where(secret => !SecretRetention.IsReleased(view, secret)))
             .Concat(view.Managed);
 
     public static Decision ClusterIdConflict(Diagnosis diagnosis)

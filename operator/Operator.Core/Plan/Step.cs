@@ -26,9 +26,6 @@ public abstract partial record Step
     /// otherwise a random one is made.</summary>
     public sealed record MintToken(string? Recovered) : Step
     {
-        /// <summary>Latched with it: how members and clients talk.</summary>
-        public TlsStatus? Tls { get; init; }
-
         /// <inheritdoc cref="StoreClusterStatus.Bootstrap"/>
         public string? Bootstrap { get; init; }
 
@@ -49,7 +46,6 @@ public abstract partial record Step
             var named = status with
             {
                 ClusterToken = Token,
-                Tls = Minted.Tls,
                 Bootstrap = Minted.Bootstrap,
                 Restore = Minted.Restore,
                 Epoch = Minted.Epoch,

@@ -20,6 +20,7 @@ static class VolumeRules
             : view.First(
                 view.Claims.Where(claim => claim.Metadata.DeletionTimestamp is null && view.Owns(claim))
                     .Select(owned => new Step.OwnClaim(owned.Metadata.Name, owned.Metadata.Uid, Owned: false))
+                    .Concat(SecretRetention.Changes(view, owned: false))
             ) ?? Decision.NothingToDo;
     }
 

@@ -8,35 +8,14 @@ static class WantedStatefulSet
     public static V1StatefulSet Member(ClusterView view, MemberName name, Ticket ticket, V1StatefulSet? set)
     {
         var (cluster, image) = Rollback.Effective(view);
-        return MemberStatefulSet.Build(
-            cluster,
-            name,
-            ticket,
-            view.Status.ClusterToken!,
-            image,
-            set,
-            view.Platform,
-            KeepsNetworkPolicy(view)
-        );
+        return MemberStatefulSet.Build(cluster, name, ticket, view.Status.ClusterToken!, image, set, view.Platform);
     }
-
-    static bool KeepsNetworkPolicy(ClusterView view) =>
-        view.Neighbours is not null && view.Spec.Network.Policy != NetworkSpec.None;
 
     /// <summary>From the template from which all served last.</summary>
     public static V1StatefulSet Former(ClusterView view, MemberName name, Ticket ticket, V1StatefulSet? set)
     {
         var (cluster, image) = Rollback.Stable(view);
-        return MemberStatefulSet.Build(
-            cluster,
-            name,
-            ticket,
-            view.Status.ClusterToken!,
-            image,
-            set,
-            view.Platform,
-            KeepsNetworkPolicy(view)
-        );
+        return MemberStatefulSet.Build(cluster, name, ticket, view.Status.ClusterToken!, image, set, view.Platform);
     }
 
     /// <summary>The ticket of a member that has a StatefulSet: it only ever moves towards sealed.</summary>
@@ -45,6 +24,6 @@ static class WantedStatefulSet
         var held = member.Set is null ? null : Ticket.Of(member.Set);
         return held is { Kind: TicketKind.Join } && member.Listed is not { Started: true }
             ? held
-            : Ticket.Sealed(member.Name, view.Namespace, view.PeerScheme);
+            : Ticket.Sealed(member.Name, view.Namespace);
     }
 }

@@ -29,14 +29,10 @@ static class AvailableCondition
                 "Unknown",
                 Reason.Unreachable,
                 "no member answers the operator, though Kubernetes calls their pods ready, and clients may be served: "
-                    + $"look for a NetworkPolicy that keeps it out{OrCertificates(diagnosis, TlsSide.Client)}"
+                    + "look for a NetworkPolicy that keeps it out, and see CertificatesReady"
             )
             : Lost(diagnosis);
     }
-
-    /// <summary>Who shows one that has expired is refused without a word.</summary>
-    static string OrCertificates(Diagnosis diagnosis, TlsSide side) =>
-        diagnosis.View.Spec.Issuer(side) is null ? "" : ", and see CertificatesReady";
 
     static ConditionValue Lost(Diagnosis diagnosis)
     {
@@ -47,7 +43,7 @@ static class AvailableCondition
             answer < Numbers.Quorum(members)
                 ? $"{answer} of {members} members answer, which is no quorum"
                 : $"{answer} of {members} members answer, but no leader has answered a read in time: they elect"
-                    + $" one, do not reach one another, or are very slow{OrCertificates(diagnosis, TlsSide.Peer)}"
+                    + " one, do not reach one another, or are very slow, and see CertificatesReady"
         );
     }
 }

@@ -1,32 +1,22 @@
 namespace Operator.Core;
 
-/// <summary>True when every certificate is there and holds; the message says what is under way. Null without TLS: then
-/// there is nothing to say.</summary>
+/// <summary>True when every certificate exists and is valid. The reason reports what is in progress.</summary>
 static class CertificatesReadyCondition
 {
     public static ConditionValue? Judge(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (!view.Spec.WithTls().Any())
-            return null;
         if (view.SecretsRefused is { } refused)
             return new ConditionValue("Unknown", Reason.SecretsUnreadable, refused);
-        foreach (var side in view.Spec.WithTls())
+        foreach (var side in TlsSides.All)
         {
             if (CertificateRules.Flaw(diagnosis, side) is { } wrong)
                 return new ConditionValue("False", wrong.Reason, wrong.Message);
         }
 
-        foreach (var wanted in view.Spec.WithTls().SelectMany(side => WantedCertificate.Of(diagnosis, side)))
+        foreach (var wanted in TlsSides.All.SelectMany(side => WantedCertificate.Of(diagnosis, side)))
         {
-            if (
-                Certificate.Read(
-                    view.Secret(wanted.Secret),
-                    CertificateSecret.CertificateEntry,
-                    CertificateSecret.KeyEntry
-                )
-                is not { } leaf
-            )
+            if (CertificateSecret.Leaf(view.Secret(wanted.Secret)) is not { } leaf)
                 return new ConditionValue(
                     "False",
                     Reason.CertificatePending,
@@ -40,13 +30,15 @@ static class CertificatesReadyCondition
                 );
         }
 
-        foreach (var side in view.Spec.WithTls())
+        foreach (var side in TlsSides.All)
         {
-            if (view.Status.Tls?.Of(side)?.Rotation is { } rotation)
+            if (view.Status.Rotation(side) is { Phase: RotationStatus.WaitingForClients } waiting)
+                return new ConditionValue("True", Reason.CARotationPending, ClientOverlap.Instructions(view, waiting));
+            if (view.Status.Rotation(side) is { } rotation)
                 return new ConditionValue(
                     "True",
                     Reason.CARotating,
-                    $"the {side.Word()} authority is being replaced ({rotation.Phase}): {rotation.Reason}"
+                    $"the {side.Word()} CA is being rotated ({rotation.Phase}): {rotation.Reason}"
                 );
             if (
                 diagnosis.Members.FirstOrDefault(member =>

@@ -19,10 +19,12 @@ static class Connection
             .. outside
                 .Prepend($"{Names.ClientService(view.Name)}.{view.Namespace}.svc")
                 .Select(host => host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)
-                .Select(host => $"{view.Spec.Scheme(TlsSide.Client)}://{host}:{Ports.Client}"),
+                .Select(host => $"{ClientModes.ClientScheme(view)}://{host}:{Ports.Client}"),
         ];
     }
 
     public static string? SecretName(ClusterView view) =>
-        view.Spec.Issuer(TlsSide.Client) is { Provided: null } ? CertificateNames.Applications(view.Name) : null;
+        view.Spec.Issuer(TlsSide.Client).Provided is null && ClientModes.ClientScheme(view) == "https"
+            ? CertificateNames.Applications(view.Name)
+            : null;
 }

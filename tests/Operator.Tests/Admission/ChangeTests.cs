@@ -45,12 +45,12 @@ public sealed class ChangeTests
         """
             {"tls":{
               "peer":{"issuer":{"certManager":{"issuerRef":{"name":"a"}}}},
-              "authorityNotBefore":"2026-11-27T20:34:00Z"
+              "rotateCABefore":"2026-11-27T20:34:00Z"
             }}
             """,
         "is for selfSigned issuers"
     )]
-    [InlineData("""{"tls":{"peer":{}}}""", """{"tls":{"peer":{},"authorityNotBefore":"2026-11-27T20:34:00Z"}}""", null)]
+    [InlineData("""{"tls":{"peer":{}}}""", """{"tls":{"peer":{},"rotateCABefore":"2026-11-27T20:34:00Z"}}""", null)]
     [InlineData(
         """{"tls":{"client":{}}}""",
         """{"tls":{"client":{"issuer":{"selfSigned":{},"certManager":{"issuerRef":{"name":"a"}}}}}}""",

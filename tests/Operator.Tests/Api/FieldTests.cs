@@ -27,14 +27,14 @@ public sealed class FieldTests
         ["spec.auth.rootSecretRef.name"] = "It_is_turned_on_when_both_passwords_are_at_hand",
         ["spec.auth.rootSecretRef.key"] = "A_Secret_that_is_of_no_use_is_said_and_the_rest_goes_on",
         ["spec.tls.client.issuer.selfSigned.validityHours"] = nameof(Lives_are_those_of_the_spec),
-        ["spec.tls.client.issuer.selfSigned.authorityValidityHours"] = nameof(Lives_are_those_of_the_spec),
+        ["spec.tls.client.issuer.selfSigned.caValidityHours"] = nameof(Lives_are_those_of_the_spec),
         ["spec.tls.peer.issuer.selfSigned.validityHours"] = nameof(Lives_are_those_of_the_spec),
-        ["spec.tls.peer.issuer.selfSigned.authorityValidityHours"] = nameof(Lives_are_those_of_the_spec),
+        ["spec.tls.peer.issuer.selfSigned.caValidityHours"] = nameof(Lives_are_those_of_the_spec),
         ["spec.tls.client.issuer.provided.operatorSecretRef.name"] = nameof(The_operator_shows_its_own_Secret),
         ["spec.tls.peer.issuer.provided.operatorSecretRef.name"] = nameof(The_operator_shows_its_own_Secret),
         ["spec.tls.extraSANs"] = "A_new_name_is_signed_for",
-        ["spec.tls.authorityNotBefore"] = "It_begins_by_age_and_where_it_is_from_before_a_moment",
-        ["spec.tls.overlapSeconds"] = "Applications_have_their_time",
+        ["spec.tls.rotateCABefore"] = "It_begins_by_age_and_where_it_is_from_before_a_moment",
+        ["spec.tls.caOverlapSeconds"] = "Without_confirmation_the_rotation_continues_when_the_overlap_ends",
         ["spec.backup.unencrypted"] = "Backups_in_clear_have_to_be_wanted",
         ["spec.backup.recoveryPointSeconds"] =
             "The_condition_turns_when_the_last_moment_has_become_too_old_without_anybody_saying_so",
@@ -52,6 +52,7 @@ public sealed class FieldTests
         ["spec.services.members.type"] = MemberServices,
         ["spec.services.members.annotations"] = MemberServices,
         ["spec.services.members.labels"] = MemberServices,
+        ["spec.network.clientNamespaces"] = "Clients_of_listed_namespaces_reach_a_plaintext_cluster",
         ["spec.network.policy"] = "A_neighbour_reaches_no_port_of_a_cluster_and_everybody_who_has_to_reaches_his",
         ["spec.network.clients"] = "Clients_come_from_everywhere_where_they_prove_who_they_are_or_somebody_says_so",
     };
@@ -151,8 +152,8 @@ public sealed class FieldTests
         var spec = KubernetesJson.Deserialize<StoreClusterSpec>(
             """
             {"tls":{
-              "client":{"issuer":{"selfSigned":{"validityHours":2,"authorityValidityHours":9}}},
-              "peer":{"issuer":{"selfSigned":{"validityHours":3,"authorityValidityHours":10}}}
+              "client":{"issuer":{"selfSigned":{"validityHours":2,"caValidityHours":9}}},
+              "peer":{"issuer":{"selfSigned":{"validityHours":3,"caValidityHours":10}}}
             }}
             """
         );
@@ -224,11 +225,21 @@ public sealed class FieldTests
             '\n',
             GoldenTests
                 .Objects(cluster)
-                .Append(MemberNetwork.Build(cluster, new Neighbours("operators", [])))
+                .Append(
+                    MemberNetwork.Build(
+                        new ClusterView
+                        {
+                            Cluster = cluster,
+                            ObservedAt = World.Now,
+                            DefaultImage = World.Image,
+                        },
+                        new Neighbours("operators", [])
+                    )
+                )
                 .Append(MemberMonitor.Build(cluster))
                 .Concat(
                     TlsSides
-                        .All.Where(side => cluster.Spec.Issuer(side)?.CertManager is not null)
+                        .All.Where(side => cluster.Spec.Issuer(side).CertManager is not null)
                         .Select(side =>
                             ManagedCertificates.Build(
                                 cluster,

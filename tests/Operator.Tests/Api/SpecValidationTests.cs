@@ -31,20 +31,14 @@ public sealed class SpecValidationTests
             { "spec.server.autoCompaction.retainSeconds", "server: { autoCompaction: { retainSeconds: 0 } }" },
             { "spec.auth.rootSecretRef.name", "auth: { rootSecretRef: { name: \"\" } }" },
             { "spec.auth.rootSecretRef.key", "auth: { rootSecretRef: { name: root, key: \"\" } }" },
-            { "spec.tls needs client, peer or both", "tls: {}" },
             { "spec.tls.client.mode", "tls: { client: { mode: Sometimes } }" },
-            { "spec.tls.overlapSeconds", "tls: { peer: {}, overlapSeconds: -1 }" },
+            { "spec.tls.caOverlapSeconds", "tls: { peer: {}, caOverlapSeconds: -1 }" },
             { "spec.tls.extraSANs", "tls: { client: {}, extraSANs: [\"not a name\"] }" },
             { "spec.tls.extraSANs has \"Store.Example\"", "tls: { client: {}, extraSANs: [Store.Example] }" },
             { "spec.tls.extraSANs has \"FD00:0::1\"", "tls: { client: {}, extraSANs: [\"FD00:0::1\"] }" },
             {
                 "spec.tls.client.issuer.selfSigned.validityHours",
                 "tls: { client: { issuer: { selfSigned: { validityHours: 0 } } } }"
-            },
-            { "spec.tls.peer.issuer names no source", "tls: { peer: { issuer: {} } }" },
-            {
-                "spec.tls.peer.issuer.selfSigned.authorityValidityHours",
-                "tls: { peer: { issuer: { selfSigned: { validityHours: 2, authorityValidityHours: 5 } } } }"
             },
             { "spec.backup.target needs one of", "backup: { target: {} }" },
             {
@@ -90,10 +84,6 @@ public sealed class SpecValidationTests
                     + " limits: { memory: 1Gi } } }"
             },
             { "spec.backup.scratchSize", "backup: { target: { volume: { claimName: backups } }, scratchSize: 0 }" },
-            {
-                "spec.tls.client.issuer has selfSigned and provided",
-                "tls: { client: { issuer: { selfSigned: {}, provided: { memberSecretRef: { name: x } } } } }"
-            },
             {
                 "spec.backup.target.azure.container",
                 "backup: { target: { azure: { container: a--b, credentialsSecretRef: { name: x } } } }"
@@ -172,11 +162,6 @@ public sealed class SpecValidationTests
             { "spec.version is 1.5.0", "{ image: \"a/b:1.4.0\", version: 1.5.0 }" },
             { "spec.monitoring.labels", "monitoring: { labels: { release: prometheus } }" },
             { "spec.monitoring.labels and intervalSeconds", "monitoring: { intervalSeconds: 5 }" },
-            {
-                "spec.tls.authorityNotBefore is for selfSigned issuers",
-                "tls: { authorityNotBefore: \"2026-11-27T08:00:00Z\", peer: { issuer: { certManager: {"
-                    + " issuerRef: { name: a } } } } }"
-            },
         };
 
     [Theory]
@@ -217,22 +202,13 @@ public sealed class SpecValidationTests
     [Theory]
     [InlineData("{ image: \"a/b:1.4.0\", version: 1.5.0 }")]
     [InlineData("monitoring: { labels: { release: prometheus } }")]
-    [InlineData(
-        "tls: { authorityNotBefore: \"2026-11-27T08:00:00Z\", peer: { issuer: { certManager: { issuerRef: {"
-            + " name: a } } } } }"
-    )]
     public void What_does_nothing_is_refused_and_what_was_accepted_with_it_goes_on(string spec)
     {
         var cluster = Read(spec);
         StoreCluster Serving(StoreClusterSpec accepted) =>
             cluster with
             {
-                Status = new StoreClusterStatus
-                {
-                    ClusterToken = "token",
-                    Tls = TlsSides.Latch(cluster.Spec),
-                    AcceptedSpec = AcceptedSpec.Text(accepted),
-                },
+                Status = new StoreClusterStatus { ClusterToken = "token", AcceptedSpec = AcceptedSpec.Text(accepted) },
             };
         Assert.Null(SpecValidation.Check(Serving(cluster.Spec)));
         Assert.NotNull(SpecValidation.Check(Serving(new StoreClusterSpec())));

@@ -260,7 +260,7 @@ public sealed class BackupRunTests
     public void Where_members_speak_TLS_the_agent_is_asked_with_the_operators_certificate()
     {
         using var simulation = new Simulation();
-        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Encrypted(Scenario.Spec(1)));
+        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
         simulation.Backup("now", Scenario.Cluster);
         simulation.RunUntil(
             () => simulation.Backup("now").Status?.Phase == StoreBackupStatus.Succeeded,
@@ -274,7 +274,7 @@ public sealed class BackupRunTests
     public void Where_nobody_can_be_asked_for_it_the_message_says_why_once_and_it_goes_on_when_that_is_mended()
     {
         using var simulation = new Simulation();
-        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Encrypted(Scenario.Spec(1)));
+        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
         simulation.Table.Forbidden.Add("GET secrets");
         simulation.Backup("now", Scenario.Cluster);
         simulation.Run(TimeSpan.FromSeconds(20));

@@ -12,14 +12,17 @@ public sealed class AuthorityRotationTests
     [Theory]
     [InlineData(199, null, null)]
     [InlineData(200, null, "it is old")]
-    [InlineData(1, "2026-11-23T10:00:00Z", "spec.tls.authorityNotBefore is 2026-11-23T10:00:00Z")]
+    [InlineData(1, "2026-11-23T10:00:00Z", "spec.tls.rotateCABefore is 2026-11-23T10:00:00Z")]
     [InlineData(1, "2026-11-21T10:00:00Z", null)]
     [InlineData(1, "2026-11-24T10:00:00Z", null)]
     public void It_begins_by_age_and_where_it_is_from_before_a_moment(int days, string? wanted, string? reason)
     {
-        var world = new TlsWorld(3, new TlsSpec { Peer = new PeerTlsSpec() });
+        var world = new TlsWorld(3);
+        world
+            .Put(TlsSide.Client, new Authority(TlsWorld.Mint(World.Now), null, null))
+            .IssueAll(TlsSide.Client, World.Now);
         world.Put(Side, new Authority(TlsWorld.Mint(World.Now.AddDays(-days)), null, null)).IssueAll(Side, World.Now);
-        world.Base.Spec(spec => spec with { Tls = spec.Tls! with { AuthorityNotBefore = wanted } });
+        world.Base.Spec(spec => spec with { Tls = spec.Tls with { RotateCABefore = wanted } });
         var rotate = world.Plan().Step as Step.Rotate;
         Assert.Equal(reason, rotate?.Rotation.Reason);
         if (reason is null)
@@ -33,11 +36,9 @@ public sealed class AuthorityRotationTests
     [Fact]
     public void An_authority_from_that_moment_stays()
     {
-        var world = new TlsWorld(
-            3,
-            new TlsSpec { Peer = new PeerTlsSpec(), AuthorityNotBefore = "2026-11-23T10:00:00Z" }
-        );
-        world.Put(Side, new Authority(TlsWorld.Mint(World.Now), null, null)).IssueAll(Side, World.Now);
+        var world = new TlsWorld(3, new TlsSpec { Peer = new PeerTlsSpec(), RotateCABefore = "2026-11-23T10:00:00Z" });
+        foreach (var side in TlsSides.All)
+            world.Put(side, new Authority(TlsWorld.Mint(World.Now), null, null)).IssueAll(side, World.Now);
         Assert.Null(world.Plan().Step);
     }
 
@@ -80,21 +81,6 @@ public sealed class AuthorityRotationTests
         var world = Announced();
         world.Base.Member(3, member => member.HasPod = member.Answers = false);
         Accept(world, 1, 2);
-        Assert.IsType<Step.Rotate>(world.Plan().Step);
-    }
-
-    [Fact]
-    public void Applications_have_their_time()
-    {
-        var world = new TlsWorld(1, new TlsSpec { Client = new ClientTlsSpec(), OverlapSeconds = 300 });
-        var before = world.Authority(TlsSide.Client);
-        world
-            .Put(TlsSide.Client, before with { Next = TlsWorld.Mint(World.Now) })
-            .Rotation(TlsSide.Client, RotationStatus.Announcing, before.Current.Key);
-        world.Shakes(1, TlsSide.Client, new Handshake("1", AcceptsNext: true));
-        world.IssueAll(TlsSide.Client, World.Now.AddSeconds(-299));
-        Assert.Equal(Reason.CAOverlap, Assert.Single(world.Plan().Blocked).Reason);
-        world.IssueAll(TlsSide.Client, World.Now.AddSeconds(-300));
         Assert.IsType<Step.Rotate>(world.Plan().Step);
     }
 
@@ -174,7 +160,7 @@ public sealed class AuthorityRotationTests
     public void A_rotation_that_status_has_lost_goes_on_where_the_Secret_says(bool announced, string phase)
     {
         var world = announced ? Announced() : Promoted();
-        world.Latched(Side, latched => latched with { Rotation = null });
+        world.Base.Status(status => status with { Tls = null });
         Assert.Equal(phase, Assert.IsType<Step.Rotate>(world.Plan().Step).Rotation.Phase);
     }
 

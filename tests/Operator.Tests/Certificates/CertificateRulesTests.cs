@@ -40,7 +40,7 @@ public sealed class CertificateRulesTests
             view with
             {
                 Platform = new PlatformPolicy { PeerIssuers = [] },
-                Cluster = view.Cluster with { Spec = view.Spec with { Tls = view.Spec.Tls! with { Peer = peer } } },
+                Cluster = view.Cluster with { Spec = view.Spec with { Tls = view.Spec.Tls with { Peer = peer } } },
             }
         );
         Assert.NotNull(diagnosis.InvalidSpec);
@@ -56,27 +56,9 @@ public sealed class CertificateRulesTests
     }
 
     [Fact]
-    public void How_members_talk_is_latched_with_the_clusters_name()
-    {
-        var plan = new World().Spec(spec => spec with { Tls = new TlsSpec { Client = new ClientTlsSpec() } }).Plan();
-        var tls = Assert.IsType<Step.MintToken>(plan.Step).Tls!;
-        Assert.Equal(new TlsSideStatus { Issuer = "SelfSigned" }, tls.Client);
-        Assert.Null(tls.Peer);
-    }
-
-    [Fact]
     public void The_authorities_come_first_then_the_operator_then_applications_then_the_seed()
     {
-        var tls = new TlsSpec { Client = new ClientTlsSpec(), Peer = new PeerTlsSpec() };
-        var world = new World()
-            .Spec(spec => spec with { Tls = tls })
-            .Status(status =>
-                status with
-                {
-                    ClusterToken = "token",
-                    Tls = TlsSides.Latch(new StoreClusterSpec { Tls = tls }),
-                }
-            );
+        var world = new World().NoCertificates().Named();
         Assert.Equal(new Step.MintAuthority(TlsSide.Client, Beside: null, Version: null), world.Plan().Step);
         world.Operation(Operations.Form, 1);
         world.Secret(
@@ -158,7 +140,7 @@ public sealed class CertificateRulesTests
     public void A_new_name_is_signed_for()
     {
         var world = new TlsWorld(3);
-        world.Base.Spec(spec => spec with { Tls = spec.Tls! with { ExtraSans = ["store.example"] } });
+        world.Base.Spec(spec => spec with { Tls = spec.Tls with { ExtraSans = ["store.example"] } });
         var issue = Assert.IsType<Step.IssueCertificate>(world.Plan().Step);
         Assert.Equal(("orders-1-server-tls", "its names have changed"), (issue.Wanted.Secret, issue.Why));
     }
@@ -256,47 +238,19 @@ public sealed class CertificateRulesTests
     }
 
     [Fact]
-    public void A_cluster_that_talks_in_clear_cannot_be_given_TLS()
-    {
-        var world = new World()
-            .Formed(3)
-            .Spec(spec => spec with { Tls = new TlsSpec { Client = new ClientTlsSpec() } });
-        var plan = world.Plan();
-        Assert.Null(plan.Step);
-        Assert.Equal(Reason.InvalidSpec, Assert.Single(plan.Blocked).Reason);
-        Assert.Contains(
-            "spec.tls.client was absent when the cluster began",
-            plan.Blocked[0].Message,
-            StringComparison.Ordinal
-        );
-    }
-
-    [Fact]
-    public void TLS_cannot_be_taken_from_a_cluster()
+    public void Status_remembers_which_members_present_their_certificates()
     {
         var world = new TlsWorld(3);
-        world.Base.Spec(spec => spec with { Tls = null });
-        Assert.Contains(
-            "spec.tls.client was set when the cluster began",
-            Assert.Single(world.Plan().Blocked).Message,
-            StringComparison.Ordinal
-        );
-    }
-
-    [Fact]
-    public void Status_lists_every_certificate_and_who_shows_his()
-    {
-        var world = new TlsWorld(3).Loaded("orders-1-server-tls");
-        world.Shakes(2, TlsSide.Client, new Handshake(world.Leaf("orders-2-server-tls").Serial, AcceptsNext: false));
+        world.Shakes(1, TlsSide.Client, new Handshake(world.Leaf("orders-1-server-tls").Serial, AcceptsNext: false));
         world.Shakes(3, TlsSide.Client, new Handshake("5eed", AcceptsNext: false));
         var status = world.Report();
-        Assert.Equal(10, status.Tls!.Certificates!.Count);
-        bool? Loaded(string name) => status.Tls.Certificates.Single(certificate => certificate.Name == name).Loaded;
+        world.Base.Status(_ => status);
+        var later = world.View() with { Handshakes = new Dictionary<(MemberName, TlsSide), Handshake>() };
         Assert.Equal(
-            [true, true, false, null],
-            new[] { "orders-1-server-tls", "orders-2-server-tls", "orders-3-server-tls", "orders-client-tls" }.Select(
-                Loaded
-            )
+            [true, false, false],
+            Enumerable
+                .Range(1, 3)
+                .Select(number => CertificateReport.Loaded(later, new("orders", number), TlsSide.Client))
         );
         var condition = status.Conditions!.Single(condition => condition.Type == ConditionTypes.CertificatesReady);
         Assert.Equal(("True", "CertificateNotLoaded"), (condition.Status, condition.Reason));
@@ -311,5 +265,14 @@ public sealed class CertificateRulesTests
             .Report()
             .Conditions!.Single(condition => condition.Type == ConditionTypes.CertificatesReady);
         Assert.Equal(("False", "CertificateExpired"), (condition.Status, condition.Reason));
+    }
+
+    [Fact]
+    public void Status_names_the_certificate_that_is_renewed_next()
+    {
+        var world = new TlsWorld(3);
+        world.Issue(WantedCertificate.Of(Diagnosis.Of(world.View()), TlsSide.Peer).Last(), World.Now.AddDays(-5));
+        var next = world.Report().Tls!.NextRenewal!;
+        Assert.Equal(("orders-3-peer-tls", World.Now.AddDays(25)), (next.Name, next.NotAfter));
     }
 }

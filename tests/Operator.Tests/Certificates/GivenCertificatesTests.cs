@@ -22,15 +22,7 @@ public sealed class GivenCertificatesTests
     [Fact]
     public void A_missing_Secret_stops_a_cluster_before_it_begins_and_is_named()
     {
-        var world = new World()
-            .Spec(spec => spec with { Tls = Tls })
-            .Status(status =>
-                status with
-                {
-                    ClusterToken = "token",
-                    Tls = TlsSides.Latch(new StoreClusterSpec { Tls = Tls }),
-                }
-            );
+        var world = new World().Spec(spec => spec with { Tls = Tls }).Named();
         var plan = world.Plan();
         Assert.Null(plan.Step);
         Assert.Equal(
@@ -168,35 +160,7 @@ public sealed class GivenCertificatesTests
         );
     }
 
-    [Fact]
-    public void Where_certificates_come_from_cannot_be_changed()
-    {
-        var world = Formed().Spec(spec => spec with { Tls = new TlsSpec { Client = new ClientTlsSpec() } });
-        Assert.Contains(
-            "spec.tls.client.issuer was Provided when the cluster began",
-            Assert.Single(world.Plan().Blocked).Message,
-            StringComparison.Ordinal
-        );
-    }
-
-    /// <summary>As where the API server has filled in the first issuer, and somebody applies another one.</summary>
-    [Fact]
-    public void Who_adds_another_issuer_is_told_that_it_cannot_be_changed()
-    {
-        var two = Tls.Client!.Issuer with { SelfSigned = new SelfSignedSpec() };
-        var world = Formed().Spec(spec => spec with { Tls = Tls with { Client = new ClientTlsSpec { Issuer = two } } });
-        Assert.Contains(
-            "has selfSigned and provided; it was Provided when the cluster began, and that cannot be changed",
-            Assert.Single(world.Plan().Blocked).Message,
-            StringComparison.Ordinal
-        );
-    }
-
-    static World Formed() =>
-        new World()
-            .Spec(spec => spec with { Tls = Tls })
-            .Formed(3)
-            .Status(status => status with { Tls = TlsSides.Latch(new StoreClusterSpec { Tls = Tls }) });
+    static World Formed() => new World().Spec(spec => spec with { Tls = Tls }).Formed(3);
 
     const string Wildcard = "*.orders-peers.shop.svc",
         ClientPurpose = "1.3.6.1.5.5.7.3.2";

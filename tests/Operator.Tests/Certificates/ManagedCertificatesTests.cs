@@ -222,16 +222,7 @@ public sealed class ManagedCertificatesTests
         Assert.IsType<Step.IssueCertificate>(Planner.Decide(Diagnosis.Of(view)).Step);
     }
 
-    static World Begun() =>
-        new World()
-            .Spec(spec => spec with { Tls = Tls })
-            .Status(status =>
-                status with
-                {
-                    ClusterToken = "token",
-                    Tls = TlsSides.Latch(new StoreClusterSpec { Tls = Tls }),
-                }
-            );
+    static World Begun() => new World().Spec(spec => spec with { Tls = Tls }).Named();
 
     static readonly ForeignAuthority Authority = ForeignAuthority.Root(World.Now);
 
@@ -248,10 +239,7 @@ public sealed class ManagedCertificatesTests
     /// <summary>Three members with a Certificate for everybody, all signed.</summary>
     static ClusterView Formed(TlsSpec tls, out List<ManagedCertificate> managed)
     {
-        var world = new World()
-            .Spec(spec => spec with { Tls = tls })
-            .Formed(3)
-            .Status(status => status with { Tls = TlsSides.Latch(new StoreClusterSpec { Tls = tls }) });
+        var world = new World().Spec(spec => spec with { Tls = tls }).Formed(3);
         managed =
         [
             .. WantedCertificate

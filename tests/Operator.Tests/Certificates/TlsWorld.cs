@@ -10,20 +10,17 @@ sealed class TlsWorld
 {
     readonly World world;
     readonly Dictionary<string, V1Secret> secrets = new(StringComparer.Ordinal);
-    readonly List<CertificateStatus> loaded = [];
 
     public TlsWorld(int members, TlsSpec? tls = null)
     {
-        Spec = tls ?? new TlsSpec { Client = new ClientTlsSpec(), Peer = new PeerTlsSpec() };
-        world = new World().Spec(spec => spec with { Tls = Spec }).Formed(members);
-        foreach (var side in world.Cluster().Spec.WithTls())
+        Spec = tls ?? new TlsSpec();
+        world = new World().NoCertificates().Spec(spec => spec with { Tls = Spec }).Formed(members);
+        foreach (var side in TlsSides.All)
         {
             Put(side, new Authority(Mint(World.Now.AddDays(-60)), Next: null, Previous: null));
             foreach (var wanted in WantedCertificate.Of(Diagnosis.Of(world.View()), side))
                 Issue(wanted, World.Now);
         }
-
-        world.Status(status => status with { Tls = TlsSides.Latch(world.Cluster().Spec) });
     }
 
     public TlsSpec Spec { get; }
@@ -81,30 +78,10 @@ sealed class TlsWorld
         return this;
     }
 
-    public TlsWorld Rotation(TlsSide side, string phase, string replaces) =>
-        Latched(side, latched => latched with { Rotation = new RotationStatus { Phase = phase, Replaces = replaces } });
-
-    public TlsWorld Latched(TlsSide side, Func<TlsSideStatus, TlsSideStatus> change)
+    public TlsWorld Rotation(TlsSide side, string phase, string replaces)
     {
-        world.Status(status => status with { Tls = status.Tls!.With(side, change(status.Tls.Of(side)!)) });
-        return this;
-    }
-
-    /// <summary>As an earlier pass saw it.</summary>
-    public TlsWorld Loaded(params string[] secrets)
-    {
-        foreach (var name in secrets)
-            loaded.Add(
-                new CertificateStatus
-                {
-                    Name = name,
-                    Serial = Leaf(name).Serial,
-                    NotAfter = Leaf(name).NotAfter,
-                    RenewAt = Leaf(name).RenewAt,
-                    Loaded = true,
-                }
-            );
-        world.Status(status => status with { Tls = status.Tls! with { Certificates = loaded } });
+        var rotation = new RotationStatus { Phase = phase, Replaces = replaces };
+        world.Status(status => status with { Tls = (status.Tls ?? new()).With(side, rotation) });
         return this;
     }
 

@@ -22,7 +22,7 @@ public sealed class ClaimVolumesTests
             .View()
             .Cluster;
         var member = new MemberName(cluster.Metadata.Name, 1);
-        var ticket = Ticket.Form(member, cluster.Metadata.NamespaceProperty, "http");
+        var ticket = Ticket.Form(member, cluster.Metadata.NamespaceProperty);
         var pod = MemberStatefulSet.Build(cluster, member, ticket, "token", "store:1").Spec.Template.Spec;
         var volume = Assert.Single(pod.Volumes, volume => volume.PersistentVolumeClaim?.ClaimName == "backups");
         Assert.Equal(

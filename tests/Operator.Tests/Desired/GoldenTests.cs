@@ -61,22 +61,8 @@ public sealed class GoldenTests
             yield return OwnLogin.Operator.Build(cluster, "thrown");
         if (cluster.Spec is { WantsAuth: true, Backup: not null })
             yield return OwnLogin.Agents.Build(cluster, "thrown");
-        yield return MemberStatefulSet.Build(
-            cluster,
-            first,
-            Ticket.Form(first, "shop", cluster.Spec.Scheme(TlsSide.Peer)),
-            "token",
-            image,
-            keepsNetworkPolicy: true
-        );
-        yield return MemberStatefulSet.Build(
-            cluster,
-            second,
-            Ticket.Join(both, "shop", cluster.Spec.Scheme(TlsSide.Peer)),
-            "token",
-            image,
-            keepsNetworkPolicy: true
-        );
+        yield return MemberStatefulSet.Build(cluster, first, Ticket.Form(first, "shop"), "token", image);
+        yield return MemberStatefulSet.Build(cluster, second, Ticket.Join(both, "shop"), "token", image);
         foreach (
             var wanted in WantedCertificate
                 .OfAll(
@@ -92,7 +78,7 @@ public sealed class GoldenTests
                     ),
                     TlsSide.Client
                 )
-                .Where(_ => cluster.Spec.Issuer(TlsSide.Client)?.CertManager is not null)
+                .Where(_ => cluster.Spec.Issuer(TlsSide.Client).CertManager is not null)
         )
             yield return ManagedCertificates.Build(cluster, wanted);
         if (cluster.Spec.Issuer(TlsSide.Client) is not { IsSelfSigned: true })

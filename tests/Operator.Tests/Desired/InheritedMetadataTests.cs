@@ -51,7 +51,7 @@ public sealed class InheritedMetadataTests
 
         void Want(InheritedMetadataSpec inherited)
         {
-            simulation.Apply("orders", Scenario.Encrypted(Scenario.Spec(1)) with { InheritedMetadata = inherited });
+            simulation.Apply("orders", Scenario.Spec(1) with { InheritedMetadata = inherited });
             simulation.RunUntilSettled("orders");
         }
 

@@ -27,7 +27,7 @@ public sealed class MemberServiceTests
         {
             simulation.Apply(
                 "orders",
-                Scenario.Encrypted(Scenario.Spec(replicas)) with
+                Scenario.Spec(replicas) with
                 {
                     Services = new ServicesSpec { Members = members },
                 }

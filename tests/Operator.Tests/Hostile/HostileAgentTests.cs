@@ -145,7 +145,7 @@ public sealed class HostileAgentTests
         var member = simulation.Store.Groups[0].Leader!.Process!;
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri($"http://{member.Ip}/full?after="));
         using var answer = simulation.Store.Backups.Answer(member, request, simulation.Writes, inClear: true);
-        Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
         simulation.Backup("now", "orders");
         simulation.RunUntil(
             () => simulation.Backup("now").Status?.Phase == StoreBackupStatus.Succeeded,

@@ -13,7 +13,8 @@ public sealed class MemberNetworkTests
     public void A_neighbour_reaches_no_port_of_a_cluster_and_everybody_who_has_to_reaches_his()
     {
         using var simulation = new Simulation(neighbours: Neighbours);
-        simulation.Apply("orders", Scenario.Spec(1));
+        var spec = Scenario.Spec(1).WithClientMode(ClientTlsSpec.Plaintext);
+        simulation.Apply("orders", spec);
         simulation.RunUntilSettled("orders");
         var writes = simulation.Writes.Writes;
         Assert.True(
@@ -23,30 +24,12 @@ public sealed class MemberNetworkTests
         var policy = simulation.CachesOfOperator().NetworkPolicies.Get(Simulation.Key("orders"))!;
         Assert.All(policy.Spec.Ingress, rule => Assert.NotEmpty(rule.FromProperty));
         Assert.Equal(
-            ["2380 2379", "2379 2381 2385 2386", "2381 2385", "2379"],
+            ["2380 2379", "2379 2380 2381 2385 2386", "2381 2385", "2379"],
             policy.Spec.Ingress.Select(rule => string.Join(' ', rule.Ports.Select(port => port.Port)))
         );
-        Assert.True(HasOpenPeers());
-        simulation.Apply("orders", Scenario.Spec(1) with { Network = new NetworkSpec { Policy = NetworkSpec.None } });
+        simulation.Apply("orders", spec with { Network = new NetworkSpec { Policy = NetworkSpec.None } });
         simulation.RunUntilSettled("orders");
         Assert.Null(simulation.Table.Get("networkpolicies", Simulation.Key("orders")));
-        // Without the policy the store itself refuses passwords that others could get round.
-        Assert.False(HasOpenPeers());
-
-        bool HasOpenPeers() =>
-            simulation
-                .Table.Get("statefulsets", Simulation.Key("orders-1"))!
-                .ToJsonString()
-                .Contains("STORE_ALLOW_OPEN_PEERS", StringComparison.Ordinal);
-    }
-
-    /// <summary>The operator looks at the certificates there. In clear whoever reaches it could take part as a
-    /// member.</summary>
-    [Fact]
-    public void The_operators_namespace_reaches_the_peers_port_where_they_show_certificates()
-    {
-        var policy = MemberNetwork.Build(new World().Spec(Scenario.Encrypted).Cluster(), Neighbours);
-        Assert.Contains($"{Ports.Peer}", policy.Spec.Ingress[1].Ports.Select(port => $"{port.Port}"));
     }
 
     [Theory]
@@ -62,6 +45,7 @@ public sealed class MemberNetworkTests
         var policy = MemberNetwork.Build(
             new World()
                 .Formed(1)
+                .Spec(secure => secure.WithClientMode(ClientTlsSpec.Plaintext))
                 .Spec(plain =>
                     spec switch
                     {
@@ -86,9 +70,18 @@ public sealed class MemberNetworkTests
                         Auth = spec == "auth" ? new AuthStatus { RootSecretVersion = "1" } : null,
                     }
                 )
-                .Cluster(),
+                .View(),
             Neighbours
         );
         Assert.Equal(open, policy.Spec.Ingress[^1].FromProperty is null);
+    }
+
+    [Fact]
+    public void Clients_of_listed_namespaces_reach_a_plaintext_cluster()
+    {
+        var network = new NetworkSpec { ClientNamespaces = [new() { Name = "billing" }] };
+        var world = new World().Spec(spec => spec.WithClientMode(ClientTlsSpec.Plaintext) with { Network = network });
+        var peer = MemberNetwork.Build(world.View(), Neighbours).Spec.Ingress[^1].FromProperty[^1];
+        Assert.Equal("billing", Assert.Single(peer.NamespaceSelector.MatchLabels).Value);
     }
 }

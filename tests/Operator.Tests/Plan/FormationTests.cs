@@ -74,7 +74,7 @@ public sealed class FormationTests
         Assert.Contains("--initial-cluster-state=new", set.Spec.Template.Spec.Containers[0].Args);
         Assert.Contains("--initial-cluster-token=token", set.Spec.Template.Spec.Containers[0].Args);
         Assert.Contains(
-            "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380",
+            "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380",
             set.Spec.Template.Spec.Containers[0].Args
         );
     }
@@ -148,23 +148,6 @@ public sealed class FormationTests
             new Step.StartOperation(Operations.Form, new MemberName("orders", 5)),
             new World().Named().Claim("data-orders-4-0").Plan().Step
         );
-
-    /// <summary>No image, no cluster: the file is applied again, now with TLS. There is no id to name.</summary>
-    [Fact]
-    public void How_to_begin_beside_a_volume_of_a_cluster_that_never_formed_is_said()
-    {
-        var former = new World().Member(1).View().Claims;
-        var view = new World().Spec(Scenario.Encrypted).View() with { Claims = former };
-        var kept = Assert.Single(Planner.Decide(Diagnosis.Of(view)).Blocked);
-        Assert.Equal(Reason.VolumesKept, kept.Reason);
-        Assert.Contains(
-            "kubectl annotate pvc data-orders-1-0 -n shop --overwrite storecluster.io/removed=Retain",
-            kept.Message,
-            StringComparison.Ordinal
-        );
-        former[0].Metadata.Annotations[Annotations.Removed] = RetentionPolicySpec.Retain;
-        Assert.IsType<Step.MintToken>(Planner.Decide(Diagnosis.Of(view)).Step);
-    }
 
     [Fact]
     public void A_volume_whose_claim_was_made_anew_by_hand_has_formed_before()

@@ -38,7 +38,7 @@ public sealed class MembershipTests
     [Fact]
     public void A_new_member_is_first_a_learner() =>
         Assert.Equal(
-            new Step.AddLearner(Orders(2), "http://orders-2-0.orders-peers.shop.svc:2380"),
+            new Step.AddLearner(Orders(2), "https://orders-2-0.orders-peers.shop.svc:2380"),
             Joining().Plan().Step
         );
 
@@ -51,8 +51,8 @@ public sealed class MembershipTests
         var arguments = set.Spec.Template.Spec.Containers[0].Args;
         Assert.Contains("--initial-cluster-state=existing", arguments);
         Assert.Contains(
-            "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380,"
-                + "orders-2=http://orders-2-0.orders-peers.shop.svc:2380",
+            "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,"
+                + "orders-2=https://orders-2-0.orders-peers.shop.svc:2380",
             arguments
         );
     }

@@ -354,10 +354,10 @@ public sealed class StatusTests
     [Fact]
     public void It_says_how_to_connect()
     {
-        var status = Report(new World().Formed(3));
+        var status = Report(new World().Formed(3).Spec(spec => spec.WithClientMode(ClientTlsSpec.Plaintext)));
         Assert.Equal(["http://orders.shop.svc:2379"], status.Endpoints);
         Assert.Null(status.ClientSecretName);
-        var encrypted = new TlsWorld(3, new TlsSpec { Client = new ClientTlsSpec() }).Report();
+        var encrypted = Report(new World().Formed(3));
         Assert.Equal(["https://orders.shop.svc:2379"], encrypted.Endpoints);
         Assert.Equal("orders-client-tls", encrypted.ClientSecretName);
         Assert.Null(Report(new World()).Endpoints);

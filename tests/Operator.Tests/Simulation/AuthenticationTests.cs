@@ -34,7 +34,7 @@ public sealed class AuthenticationTests
     {
         using var simulation = new Simulation();
         simulation.Secret("root", "first");
-        simulation.Apply(Cluster, Scenario.BackedUp(Scenario.Asking(Scenario.Encrypted(Scenario.Spec(1))), "backups"));
+        simulation.Apply(Cluster, Scenario.BackedUp(Scenario.Asking(Scenario.Spec(1)), "backups"));
         simulation.RunUntilSettled(Cluster);
         Assert.Equal("AuthEnabled", Reason(simulation));
         Assert.Contains(OwnLogin.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);

@@ -16,7 +16,7 @@ public sealed class DamagedAuthorityTests
     public void A_Secret_of_the_operators_own_is_written_anew(string secret)
     {
         using var simulation = new Simulation();
-        simulation.Apply(Scenario.Cluster, Scenario.Encrypted(Scenario.Spec(1)));
+        simulation.Apply(Scenario.Cluster, Scenario.Spec(1));
         simulation.RunUntilSettled(Scenario.Cluster);
         Damage(simulation, secret);
         simulation.RunUntil(

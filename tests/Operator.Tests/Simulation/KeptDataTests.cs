@@ -163,26 +163,11 @@ public sealed class KeptDataTests
     }
 
     [Fact]
-    public void It_is_applied_again_encrypted_otherwise_and_says_which_choices_there_are()
-    {
-        using var simulation = Serving(1);
-        simulation.Delete("storeclusters", Orders);
-        simulation.Run(TimeSpan.FromMinutes(1));
-        simulation.Apply(Orders, Scenario.Encrypted(Scenario.Spec(1)));
-        simulation.Run(TimeSpan.FromMinutes(1));
-        var ready = simulation.Cluster(Orders).Status!.Conditions!.Single(condition => condition.Type == "Ready");
-        Assert.Equal("VolumesKept", ready.Reason);
-        Assert.Contains("without spec.tls.peer", ready.Message, StringComparison.Ordinal);
-        Assert.Contains("spec.bootstrap.ignoreVolumesOf", ready.Message, StringComparison.Ordinal);
-        Assert.Single(simulation.Store.Groups);
-    }
-
-    [Fact]
     public void It_is_deleted_without_what_it_owns_and_applied_again()
     {
         using var simulation = new Simulation();
         simulation.Secret("root", "first");
-        var spec = Scenario.Asking(Scenario.Encrypted(Scenario.Spec(3)));
+        var spec = Scenario.Asking(Scenario.Spec(3));
         simulation.Apply(Orders, spec);
         simulation.RunUntilSettled(Orders);
         var pods = Uids(simulation, "pods");
@@ -196,7 +181,10 @@ public sealed class KeptDataTests
         simulation.Delete("storeclusters", Orders);
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.Empty(simulation.Table.List("statefulsets"));
-        Assert.Equal("root", Assert.Single(simulation.Table.List("secrets"))["metadata"]!["name"]!.ToString());
+        Assert.Equal(
+            ["orders-client-ca", "orders-client-tls", "orders-peer-ca", "root"],
+            simulation.Table.List("secrets").Select(secret => ObjectTable.KeyOf(secret).Name)
+        );
     }
 
     [Fact]
@@ -204,7 +192,7 @@ public sealed class KeptDataTests
     {
         using var simulation = new Simulation();
         simulation.Secret("root", "first");
-        var spec = Scenario.Asking(Scenario.Encrypted(Scenario.Spec(1)));
+        var spec = Scenario.Asking(Scenario.Spec(1));
         simulation.ApplyBackedUp(Orders, spec);
         simulation.Restore("back", new StoreRestoreSpec { ClusterRef = new() { Name = Orders } });
         simulation.RunUntilRestore("back", StoreRestoreStatus.AwaitingConfirmation);
@@ -372,7 +360,7 @@ public sealed class KeptDataTests
             First = "first";
         simulation.ApplyBackedUp(Source, Scenario.Spec(1));
         simulation.Backup(First, Source);
-        var spec = Scenario.Encrypted(Scenario.Spec(3)) with
+        var spec = Scenario.Spec(3) with
         {
             Bootstrap = new BootstrapSpec { Restore = new RestoreSpec { BackupRef = new() { Name = First } } },
         };

@@ -9,6 +9,8 @@ sealed class MountedSecrets(string @namespace, IReadOnlyDictionary<string, strin
 {
     Dictionary<string, Dictionary<string, string>> folders = new(StringComparer.Ordinal);
 
+    JsonObject?[] delivered = [];
+
     public DateTimeOffset RefreshAt { get; private set; }
 
     /// <summary>Grows with each change of what the pod sees.</summary>
@@ -45,6 +47,9 @@ sealed class MountedSecrets(string @namespace, IReadOnlyDictionary<string, strin
         );
         if (read.Values.Any(secret => secret is null))
             return false;
+        if (read.Values.SequenceEqual(delivered))
+            return true;
+        delivered = [.. read.Values];
         folders = read.ToDictionary(secret => secret.Key, secret => Texts(secret.Value!), StringComparer.Ordinal);
         Version++;
         return true;

@@ -69,7 +69,7 @@ public sealed class PeopleTests
     [InlineData("secrets")]
     public void Somebody_takes_a_label_off_all_objects_of_a_kind(string plural)
     {
-        using var simulation = Serving(Scenario.Encrypted(Scenario.Spec(3)));
+        using var simulation = Serving(Scenario.Spec(3));
         var before = simulation.Table.List(plural);
         foreach (var item in before)
         {
@@ -245,12 +245,10 @@ public sealed class PeopleTests
     [Fact]
     public void A_cluster_is_paused_for_longer_than_its_certificates_live()
     {
-        using var simulation = Serving(Scenario.Encrypted(Scenario.Spec(1)));
-        simulation.Apply(Orders, Scenario.Encrypted(Scenario.Spec(1)) with { Paused = true });
+        using var simulation = Serving(Scenario.Spec(1));
+        simulation.Apply(Orders, Scenario.Spec(1) with { Paused = true });
         simulation.Run(TimeSpan.FromSeconds(10));
-        Assert.All(simulation.Cluster(Orders).Status!.Tls!.Certificates!, certificate =>
-            Assert.True(certificate.RenewAt > simulation.Now.UtcDateTime)
-        );
+        Assert.True(simulation.Cluster(Orders).Status!.Tls!.NextRenewal!.RenewAt > simulation.Now.UtcDateTime);
         foreach (
             var leaf in simulation
                 .Table.List("secrets")

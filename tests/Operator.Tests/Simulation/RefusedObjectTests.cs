@@ -103,7 +103,7 @@ public sealed class RefusedObjectTests
     [Fact]
     public void A_quota_refuses_certificates_and_a_lost_member_leaves()
     {
-        using var simulation = Serving(Scenario.Encrypted(Scenario.Spec(3)));
+        using var simulation = Serving(Scenario.Spec(3));
         simulation.Table.Forbidden.UnionWith(["POST secrets", "PATCH secrets", "PUT secrets"]);
         simulation.Delete("secrets", "orders-3-server-tls");
         simulation.Conduct.Disturbed();
@@ -220,7 +220,7 @@ public sealed class RefusedObjectTests
     [Fact]
     public void The_API_server_fails_to_read_Secrets_for_a_minute()
     {
-        using var simulation = Serving(Scenario.Encrypted(Scenario.Spec(1)));
+        using var simulation = Serving(Scenario.Spec(1));
         simulation.Table.Failing.Add("GET secrets");
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.True(simulation.Says(Orders, ConditionTypes.Available, "True"));

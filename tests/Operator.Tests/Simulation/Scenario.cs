@@ -240,7 +240,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
         ),
         new("authorities replaced", simulation =>
         {
-            Want(simulation, 3, change: Encrypted);
+            Want(simulation, 3);
             string[] Authorities() =>
                 [
                     .. TlsSides.All.Select(side =>
@@ -253,15 +253,15 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             var before = Authorities();
             simulation.Apply(
                 Cluster,
-                Encrypted(Spec(3)) with
+                Spec(3) with
                 {
-                    Tls = Encrypted(Spec(3)).Tls! with { AuthorityNotBefore = "2026-11-23T10:05:00Z" },
+                    Tls = new TlsSpec { CAOverlapSeconds = 20, RotateCABefore = "2026-11-23T10:05:00Z" },
                 }
             );
             simulation.RunUntil(
                 () =>
                     !Authorities().Intersect(before).Any()
-                    && simulation.Cluster(Cluster).Status?.Tls is { Client.Rotation: null, Peer.Rotation: null },
+                    && simulation.Cluster(Cluster).Status?.Tls is { ClientRotation: null, PeerRotation: null },
                 TimeSpan.FromMinutes(20),
                 () => simulation.Describe(Cluster)
             );
@@ -565,18 +565,6 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             Auth = new AuthSpec { RootSecret = new SecretKeyReference { Name = "root" } },
         };
 
-    /// <summary>Everything over TLS, with certificates of the operator's own.</summary>
-    public static StoreClusterSpec Encrypted(StoreClusterSpec spec) =>
-        spec with
-        {
-            Tls = new TlsSpec
-            {
-                Client = new ClientTlsSpec(),
-                Peer = new PeerTlsSpec(),
-                OverlapSeconds = 20,
-            },
-        };
-
     /// <summary>With an rpo so long that status need not follow the recoverable moment.</summary>
     public static StoreClusterSpec BackedUp(StoreClusterSpec spec, string bucket) =>
         spec with
@@ -605,7 +593,8 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
     {
         simulation.RunUntil(
             () =>
-                simulation.Cluster(Cluster).Status!.Tls!.Certificates!.All(certificate => certificate.Loaded != false),
+                simulation.Cluster(Cluster).Status is { Tls.Loaded: { } loaded, Members: { } members }
+                && loaded.Split(' ').Length == 2 * members.Count,
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Cluster)
         );

@@ -9,9 +9,6 @@ namespace Operator.Tests;
 /// of its cluster, and is never behind.</summary>
 sealed class SimulatedBackups(TimeProvider time)
 {
-    /// <summary>The variable that an agent has its token from.</summary>
-    public const string Token = "STORE_REQUEST_TOKEN";
-
     /// <param name="First">The time of the oldest one that is still there.</param>
     sealed record Full(string Id, long Revision, DateTimeOffset Time, DateTimeOffset First);
 
@@ -43,7 +40,7 @@ sealed class SimulatedBackups(TimeProvider time)
             );
         if (path == "/full" && inClear && flags.ContainsKey("cert"))
             return new HttpResponseMessage(HttpStatusCode.Forbidden) { Content = new StringContent("over TLS only") };
-        if (path == "/full" && !IsProven(process, flags, request, inClear))
+        if (path == "/full" && !IsProven(process, flags, request))
             return new HttpResponseMessage(HttpStatusCode.Unauthorized) { Content = new StringContent("") };
         if (path == "/full")
             return writes.Write("POST /full", () =>
@@ -63,16 +60,11 @@ sealed class SimulatedBackups(TimeProvider time)
 
     /// <summary>Who asks has to know the password that the agent logs in with. Where it has none, he has to know its
     /// token, or to show a certificate.</summary>
-    static bool IsProven(
-        StoreProcess process,
-        IReadOnlyDictionary<string, string> flags,
-        HttpRequestMessage request,
-        bool inClear
-    )
+    static bool IsProven(StoreProcess process, IReadOnlyDictionary<string, string> flags, HttpRequestMessage request)
     {
         if (flags.TryGetValue("user", out var user))
             return process.Group.Users.Users.TryGetValue(user, out var known) && Knows(known.Password, request);
-        return !inClear || !flags.TryGetValue(Token, out var token) || Knows(token, request);
+        return true;
     }
 
     static bool Knows(string secret, HttpRequestMessage request) =>

@@ -360,7 +360,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             (string)claim["metadata"]!["uid"]!,
             known,
             sandbox.Certificates,
-            agent is null ? null : WithToken(agent),
+            agent is null ? null : FlagsOf(agent),
             restored
         );
         if (sandbox.Process is not null)
@@ -413,17 +413,6 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     }
 
     /// <summary>An agent's flags, and what it has from a variable.</summary>
-    static Dictionary<string, string> WithToken(JsonNode agent)
-    {
-        var flags = FlagsOf(agent);
-        if (
-            agent["env"]!.AsArray().FirstOrDefault(one => (string?)one!["name"] == SimulatedBackups.Token) is
-            { } variable
-        )
-            flags[SimulatedBackups.Token] = (string)variable["value"]!;
-        return flags;
-    }
-
     static Dictionary<string, string> FlagsOf(JsonNode container) =>
         SimulatedStore.Flags(container["args"]!.AsArray().Select(argument => (string)argument!));
 

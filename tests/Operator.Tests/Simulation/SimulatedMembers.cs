@@ -53,7 +53,9 @@ sealed class SimulatedMembers(
                 process,
                 method,
                 request.Headers.TryGetValues("token", out var token) ? token.First() : null,
-                endpoint.Tls?.Shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false)
+                process.RequiresClientCertificate
+                    ? endpoint.Tls?.Shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false)
+                    : null
             );
             var answer = Answer(process, method, body);
             return store.Loses() ? throw new HttpRequestException("connection reset") : Respond(answer, 0, "");

@@ -17,8 +17,16 @@ sealed class Disk
 /// <summary>A store process that runs in a pod.</summary>
 sealed record StoreProcess(string Ip, string Name, StoreGroup Group, ulong MemberId, Disk Disk)
 {
-    /// <summary>Its certificates as files, which it reads at every handshake; null in clear.</summary>
+    /// <summary>Its certificates as files, which it reads at every handshake.</summary>
     public MountedSecrets? Certificates { get; init; }
+
+    public required IReadOnlyDictionary<string, string> Flags { get; init; }
+
+    /// <summary>Whether its client port serves this scheme.</summary>
+    public bool Listens(string scheme) =>
+        Flags["listen-client-urls"].Contains($"{scheme}://", StringComparison.Ordinal);
+
+    public bool RequiresClientCertificate => Flags.ContainsKey("trusted-ca-file");
 
     /// <summary>The flags of the backup agent beside it; null where there is none.</summary>
     public IReadOnlyDictionary<string, string>? Agent { get; init; }
@@ -149,6 +157,7 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
         var process = new StoreProcess(ip, name, disk.Group, disk.MemberId, disk)
         {
             Certificates = certificates,
+            Flags = flags,
             Agent = agent,
             FindsOthers =
                 flags.ContainsKey("peer-namespace")

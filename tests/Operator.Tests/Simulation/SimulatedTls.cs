@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using System.Text.Json.Nodes;
 using Operator.Controller;
 
@@ -24,11 +25,12 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
     readonly ConcurrentDictionary<(string Trusted, string Shown), Judged> judged = [];
 
     /// <summary>By their text. The same few are shown again and again.</summary>
-    readonly ConcurrentDictionary<string, X509Certificate2> parsed = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<(string Leaf, string Host), (string Serial, bool Matches)> names = [];
 
     sealed record Judged(string? Refusal, DateTime Until);
 
-    string seen = "";
+    int seen;
+    long startedAt;
     DateTimeOffset checkAt;
 
     /// <summary>Somebody else than the operator has put something wrong into a Secret, and kubelets may still bring it:
@@ -39,14 +41,16 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
     /// asked when something changed, and every minute because certificates grow old.</summary>
     public void Tick()
     {
-        StartApplications();
+        if (table.Version != startedAt)
+            StartApplications();
+        startedAt = table.Version;
+        foreach (var application in applications.Values.Where(application => time.GetUtcNow() >= application.RefreshAt))
+            application.Refresh(table, time.GetUtcNow() + TimeSpan.FromSeconds(15));
         var processes = store.Processes.Where(process => process.Certificates is not null).ToList();
-        var seen = string.Join(
-            ' ',
-            processes
-                .Select(process => $"{process.Ip}:{process.Certificates!.Version}")
-                .Concat(applications.Values.Select(application => $"{application.Version}"))
-        );
+        var seen = processes
+            .Select(process => process.Certificates!)
+            .Concat(applications.Values)
+            .Aggregate(0, (hash, mounted) => HashCode.Combine(hash, mounted, mounted.Version));
         if (seen == this.seen && time.GetUtcNow() < checkAt)
             return;
         (this.seen, checkAt) = (seen, time.GetUtcNow() + EverySoOften);
@@ -65,6 +69,9 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
                 var (name, application) in applications.Where(application =>
                     process.Name.StartsWith(application.Key + "-", StringComparison.Ordinal)
                     && process.Certificates!.Has(Client)
+                    // It may belong to a deleted StoreCluster of the same name.
+                    && Find("pods", $"{process.Name}-0") is { } pod
+                    && pod["metadata"]!["deletionTimestamp"] is null
                 )
             )
             {
@@ -85,20 +92,50 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
     public string? Handshake(StoreProcess process, MemberEndpoint endpoint, Action<string>? shown)
     {
         var volume = endpoint.Port == Core.Ports.Peer ? Peer : Client;
-        if (process.Certificates?.Has(volume) != true)
-            return endpoint.Tls is null ? null : "the member does not speak TLS";
+        var isClientPort = endpoint.Port == Core.Ports.Client;
         if (endpoint.Tls is not { } tls)
-            return "the member speaks TLS only";
+            return isClientPort && process.Listens("http") ? null : "the member serves only TLS";
+        if (process.Certificates is null || (isClientPort && !process.Listens("https")))
+            return "the member serves only plaintext";
         if (process.Certificates.File(volume, "tls.crt") is not { } leaf || !IsCertificate(leaf))
             return "the member has no certificate to show";
-        if (!parsed.TryGetValue(leaf, out var server))
-            parsed[leaf] = server = X509Certificate2.CreateFromPem(leaf);
-        if (!server.MatchesHostname(endpoint.Host))
+        var (serial, matches) = names.GetOrAdd((leaf, endpoint.Host), _ =>
+        {
+            using var server = X509Certificate2.CreateFromPem(leaf);
+            return (server.SerialNumber.ToLowerInvariant(), server.MatchesHostname(endpoint.Host));
+        });
+        if (!matches)
             return $"the certificate is not for {endpoint.Host}";
-        if (Refusal(tls.Trusted, server) is { } refusal)
+        if (Refusal(tls.TrustedPem, leaf) is { } refusal)
             return refusal;
-        shown?.Invoke(server.SerialNumber.ToLowerInvariant());
-        return Refusal(process.Certificates.File(volume, "ca.crt"), tls.Shown.ExportCertificatePem());
+        shown?.Invoke(serial);
+        return isClientPort && !process.RequiresClientCertificate
+            ? null
+            : Refusal(process.Certificates.File(volume, "ca.crt"), tls.ShownPem);
+    }
+
+    /// <summary>A client that starts now with the cluster's Secret.</summary>
+    public SimulatedClient ClientOf(string cluster)
+    {
+        var data = Find("secrets", Core.CertificateNames.Applications(cluster))!["data"]!;
+        string Entry(string name) => Encoding.UTF8.GetString(Convert.FromBase64String((string)data[name]!));
+        return new SimulatedClient(Entry("ca.crt"), Entry("tls.crt"));
+    }
+
+    /// <summary>Why this client cannot connect to one of the running members; null if it can connect to all.</summary>
+    public string? RefusalOf(SimulatedClient client) =>
+        store.Processes.Select(process => RefusalOf(client, process)).FirstOrDefault(refusal => refusal is not null);
+
+    string? RefusalOf(SimulatedClient client, StoreProcess process)
+    {
+        var scheme = client.Trusted is null ? "http" : "https";
+        if (!process.Listens(scheme))
+            return $"{process.Name} does not serve {scheme}";
+        if (client.Trusted is null)
+            return null;
+        var files = process.Certificates!;
+        return Refusal(client.Trusted, files.File(Client, "tls.crt"))
+            ?? (process.RequiresClientCertificate ? Refusal(files.File(Client, "ca.crt"), client.Certificate) : null);
     }
 
     void StartApplications()
@@ -126,9 +163,6 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
                     new Dictionary<string, string> { [Application] = secret.Name }
                 );
         }
-
-        foreach (var application in applications.Values.Where(application => time.GetUtcNow() >= application.RefreshAt))
-            application.Refresh(table, time.GetUtcNow() + TimeSpan.FromSeconds(15));
     }
 
     static bool IsCertificate(string file) => file.Contains("-----BEGIN CERTIFICATE", StringComparison.Ordinal);
@@ -140,7 +174,14 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
     {
         var owned = secret["metadata"]!["ownerReferences"]
             ?? Find("certificates", ObjectTable.KeyOf(secret).Name)?["metadata"]!["ownerReferences"];
-        return (string?)owned?[0]?["uid"];
+        // A retained Secret has no owner.
+        var isRetained = secret["metadata"]!["annotations"]?[Core.Annotations.ClusterToken] is not null;
+        var cluster = Find("storeclusters", ObjectTable.KeyOf(secret).Name[..^"-client-tls".Length]);
+        var isInUse =
+            isRetained
+            && cluster is not null
+            && (cluster["spec"]!["tls"]?["client"]?["issuer"] is not { } issuer || issuer["selfSigned"] is not null);
+        return (string?)(owned?[0]?["uid"] ?? (isInUse ? cluster!["metadata"]!["uid"] : null));
     }
 
     void Require(string? refusal, string who)
@@ -155,7 +196,7 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
             return "a file is missing";
         if (!IsCertificate(leaf))
             return "a file holds no certificate";
-        return Remembered((authorities, leaf), () =>
+        return Remembered((authorities.Trim(), leaf), () =>
         {
             var trusted = new X509Certificate2Collection();
             trusted.ImportFromPem(authorities);
@@ -163,11 +204,6 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
             return Judge(trusted, certificate);
         });
     }
-
-    string? Refusal(X509Certificate2Collection trusted, X509Certificate2 certificate) =>
-        Remembered((string.Join(' ', trusted.Select(one => one.Thumbprint)), certificate.Thumbprint), () =>
-            Judge(trusted, certificate)
-        );
 
     string? Remembered((string Trusted, string Shown) asked, Func<Judged> judge)
     {

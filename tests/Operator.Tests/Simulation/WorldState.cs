@@ -32,9 +32,9 @@ static class WorldState
         "restartCount",
         "restarts",
         "term",
-        "serial",
-        "notAfter",
-        "renewalTime",
+        "loaded",
+        "nextRenewal",
+        "overlapEndTime",
         "rootSecretVersion",
         "agentLogin",
         "recoverableFrom",
@@ -107,8 +107,6 @@ static class WorldState
                 ForgetTicket(item);
             if (name.StartsWith("storeclusters/", StringComparison.Ordinal))
                 ForgetPlacesAndVolumes(item);
-            if (name.StartsWith("storeclusters/", StringComparison.Ordinal))
-                SortCertificates(item);
             lines[name] = Sorted(item);
         }
 
@@ -143,29 +141,6 @@ static class WorldState
         && (string?)(item["metadata"]!["annotations"] as JsonObject)?[ManagedCertificates.NameAnnotation]
             is { } certificate
         && simulation.Table.Get("certificates", Simulation.Key(certificate)) is null;
-
-    /// <summary>By number: orders-10 stands after orders-9, as the third of anybody stands after the second.</summary>
-    static void SortCertificates(JsonObject cluster)
-    {
-        if (cluster["status"]?["tls"]?["certificates"] is not JsonArray certificates)
-            return;
-        var sorted = certificates
-            .OrderBy(
-                certificate =>
-                    Regex.Replace(
-                        (string)certificate!["name"]!,
-                        "[0-9]+",
-                        number => number.Value.PadLeft(6, '0'),
-                        RegexOptions.None,
-                        TimeSpan.FromSeconds(5)
-                    ),
-                StringComparer.Ordinal
-            )
-            .ToList();
-        cluster["status"]!["tls"]!["certificates"] = new JsonArray([
-            .. sorted.Select(certificate => certificate!.DeepClone()),
-        ]);
-    }
 
     static int Number(string member) =>
         int.Parse(member[(member.LastIndexOf('-') + 1)..], CultureInfo.InvariantCulture);

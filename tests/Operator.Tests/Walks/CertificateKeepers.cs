@@ -44,8 +44,8 @@ sealed class CertificateKeepers(Simulation simulation, Random chance)
     /// <summary>Whether what is wrong touches a cluster with this spec.</summary>
     public bool Concerns(StoreClusterSpec spec) =>
         Present is { Mention: var mention }
-        && spec.WithTls()
-            .Select(side => spec.Issuer(side)!)
+        && TlsSides
+            .All.Select(side => spec.Issuer(side))
             .Any(issuer =>
                 mention == "cert-manager"
                     ? issuer.CertManager is not null
@@ -56,7 +56,7 @@ sealed class CertificateKeepers(Simulation simulation, Random chance)
     /// <returns>What it is; null when nothing does.</returns>
     public string? Err(StoreClusterSpec spec)
     {
-        var issuers = spec.WithTls().Select(side => spec.Issuer(side)!).ToList();
+        var issuers = TlsSides.All.Select(side => spec.Issuer(side)).ToList();
         if (issuers.Any(issuer => issuer.Provided?.Member.Name == Name))
         {
             Err(SecretFlaws(), null);

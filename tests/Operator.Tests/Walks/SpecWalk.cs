@@ -102,10 +102,8 @@ sealed class SpecWalk : IWalk
     /// <summary>At most so long that no certificate of the operator's grows old meanwhile.</summary>
     TimeSpan UntilRenewal(TimeSpan longest)
     {
-        var first = (simulation.Cluster(Scenario.Cluster).Status?.Tls?.Certificates ?? [])
-            .Select(certificate => certificate.RenewAt - simulation.Now.UtcDateTime - TimeSpan.FromMinutes(2))
-            .DefaultIfEmpty(longest)
-            .Min();
+        var renewal = simulation.Cluster(Scenario.Cluster).Status?.Tls?.NextRenewal?.RenewAt;
+        var first = renewal - simulation.Now.UtcDateTime - TimeSpan.FromMinutes(2) ?? longest;
         return first < TimeSpan.Zero ? TimeSpan.Zero
             : first < longest ? first
             : longest;
@@ -349,8 +347,11 @@ sealed class SpecWalk : IWalk
             .Cluster(Scenario.Cluster)
             .Status?.Blocked?.Any(blocked =>
                 blocked.Reason is Reason.WaitingMinReady or Reason.MemberNotReady or Reason.FailoverDelay
-                || (blocked.Reason == Reason.CAOverlap && spec.Tls?.OverlapSeconds <= OverlapSeconds)
-            ) == true;
+            ) == true
+        || (
+            simulation.Cluster(Scenario.Cluster).Status?.Tls?.ClientRotation is not null
+            && spec.Tls.CAOverlapSeconds <= OverlapSeconds
+        );
 
     /// <summary>An image that nobody has, and the wish to try again for ever.</summary>
     bool IsRetrying() =>
@@ -397,7 +398,7 @@ sealed class SpecWalk : IWalk
         tlsThatWorked = this.spec!["tls"]?.DeepClone();
         if (keepers.Concerns(spec) && IsToldWhatIsWrong(cluster))
             return;
-        if (cluster.Status!.Blocked?.Any(blocked => blocked.Reason == Reason.CAOverlap) == true)
+        if (cluster.Status!.Blocked?.Any(blocked => blocked.Reason == Reason.CARotationPending) == true)
         {
             // Applications were given days to read what is announced.
             Assert.Equal(

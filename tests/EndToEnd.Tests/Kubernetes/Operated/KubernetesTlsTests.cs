@@ -34,7 +34,7 @@ public sealed class KubernetesTlsTests(KubernetesDemo demo, ITestOutputHelper ou
             spec:
               replicas: 3
               storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete} }
-              tls: {client: {}, peer: {}, overlapSeconds: 20}
+              tls: {client: {}, peer: {}, caOverlapSeconds: 20}
             """
         );
         try
@@ -73,7 +73,7 @@ public sealed class KubernetesTlsTests(KubernetesDemo demo, ITestOutputHelper ou
             Name,
             "--type=merge",
             "-p",
-            $$"""{"spec": {"tls": {"authorityNotBefore": "{{now}}", "extraSANs": ["store.example"]} } }"""
+            $$"""{"spec": {"tls": {"rotateCABefore": "{{now}}", "extraSANs": ["store.example"]} } }"""
         );
         await OperatedCluster.UntilAsync(
             "announced authority",

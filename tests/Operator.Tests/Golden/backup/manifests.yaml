@@ -142,9 +142,9 @@ kind: StatefulSet
 metadata:
   annotations:
     storecluster.io/ticket: form
-    storecluster.io/initial-cluster: "orders-1=http://orders-1-0.orders-peers.shop.svc:2380"
+    storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: ca8171e5db2b697f
+    storecluster.io/applied: "9cdbf0886882619c"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -171,7 +171,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "07d7f44ef40dc47a"
+        storecluster.io/render: d148a0534daa3f95
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp,backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -197,23 +197,26 @@ spec:
         - args:
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"
-            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--advertise-client-urls=https://orders-1-0.orders-peers.shop.svc:2379"
-            - "--listen-peer-urls=http://0.0.0.0:2380"
-            - "--initial-advertise-peer-urls=http://orders-1-0.orders-peers.shop.svc:2380"
+            - "--listen-peer-urls=https://0.0.0.0:2380"
+            - "--initial-advertise-peer-urls=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--listen-metrics-urls=http://0.0.0.0:2381"
-            - "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
+            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
             - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
             - "--client-cert-auth"
+            - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
+            - "--peer-key-file=/etc/store/tls/peer/tls.key"
+            - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
+            - "--peer-client-cert-auth"
+            - "--peer-skip-client-san-verification"
           command:
             - /app/store
           env:
-            - name: STORE_ALLOW_OPEN_PEERS
-              value: "true"
             - name: STORE_PEER_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -270,6 +273,9 @@ spec:
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
+            - mountPath: /etc/store/tls/peer
+              name: tls-peer
+              readOnly: true
         - args:
             - "--location=s3://backups/shop/orders"
             - "--s3-endpoint=http://minio.example:9000"
@@ -304,8 +310,6 @@ spec:
                   fieldPath: metadata.name
             - name: STORE_SCRATCH_LIMIT
               value: "42949672960"
-            - name: STORE_REQUEST_TOKEN
-              value: token
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -415,6 +419,17 @@ spec:
               - key: ca.crt
                 path: ca.crt
             secretName: orders-1-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-1-peer-tls
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:
@@ -423,7 +438,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: http
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -441,9 +455,9 @@ kind: StatefulSet
 metadata:
   annotations:
     storecluster.io/ticket: join
-    storecluster.io/initial-cluster: "orders-1=http://orders-1-0.orders-peers.shop.svc:2380,orders-2=http://orders-2-0.orders-peers.shop.svc:2380"
+    storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "8d4d573f122ec61c"
+    storecluster.io/applied: e6c767b75c9fc15c
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -470,7 +484,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "07d7f44ef40dc47a"
+        storecluster.io/render: d148a0534daa3f95
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp,backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -496,23 +510,26 @@ spec:
         - args:
             - "--name=orders-2"
             - "--data-dir=/data/orders-2"
-            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--advertise-client-urls=https://orders-2-0.orders-peers.shop.svc:2379"
-            - "--listen-peer-urls=http://0.0.0.0:2380"
-            - "--initial-advertise-peer-urls=http://orders-2-0.orders-peers.shop.svc:2380"
+            - "--listen-peer-urls=https://0.0.0.0:2380"
+            - "--initial-advertise-peer-urls=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--listen-metrics-urls=http://0.0.0.0:2381"
-            - "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380,orders-2=http://orders-2-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
+            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
             - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
             - "--client-cert-auth"
+            - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
+            - "--peer-key-file=/etc/store/tls/peer/tls.key"
+            - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
+            - "--peer-client-cert-auth"
+            - "--peer-skip-client-san-verification"
           command:
             - /app/store
           env:
-            - name: STORE_ALLOW_OPEN_PEERS
-              value: "true"
             - name: STORE_PEER_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -569,6 +586,9 @@ spec:
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
+            - mountPath: /etc/store/tls/peer
+              name: tls-peer
+              readOnly: true
         - args:
             - "--location=s3://backups/shop/orders"
             - "--s3-endpoint=http://minio.example:9000"
@@ -603,8 +623,6 @@ spec:
                   fieldPath: metadata.name
             - name: STORE_SCRATCH_LIMIT
               value: "42949672960"
-            - name: STORE_REQUEST_TOKEN
-              value: token
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -714,6 +732,17 @@ spec:
               - key: ca.crt
                 path: ca.crt
             secretName: orders-2-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-peer-tls
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:
@@ -722,7 +751,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: http
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -744,19 +772,10 @@ data:
 kind: Secret
 metadata:
   labels:
-    app.kubernetes.io/name: store
-    app.kubernetes.io/instance: orders
     app.kubernetes.io/managed-by: store-operator
     storecluster.io/cluster: orders
   name: orders-client-ca
   namespace: shop
-  ownerReferences:
-    - apiVersion: storecluster.io/v1beta1
-      blockOwnerDeletion: true
-      controller: true
-      kind: StoreCluster
-      name: orders
-      uid: "00000000-0000-0000-0000-000000000001"
 type: Opaque
 ---
 apiVersion: v1

@@ -122,9 +122,9 @@ kind: StatefulSet
 metadata:
   annotations:
     storecluster.io/ticket: form
-    storecluster.io/initial-cluster: "orders-1=http://orders-1-0.orders-peers.shop.svc:2380"
+    storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: f8ea1a01d0c7aabb
+    storecluster.io/applied: "53d10b597a7639f7"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -151,7 +151,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "68e5df50b39df41c"
+        storecluster.io/render: "0147d55d52264ddd"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         example.com/logs: json
       labels:
@@ -183,12 +183,11 @@ spec:
         - args:
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"
-            - "--listen-client-urls=http://0.0.0.0:2379"
-            - "--advertise-client-urls=http://orders-1-0.orders-peers.shop.svc:2379"
-            - "--listen-peer-urls=http://0.0.0.0:2380"
-            - "--initial-advertise-peer-urls=http://orders-1-0.orders-peers.shop.svc:2380"
+            - "--advertise-client-urls=https://orders-1-0.orders-peers.shop.svc:2379"
+            - "--listen-peer-urls=https://0.0.0.0:2380"
+            - "--initial-advertise-peer-urls=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--listen-metrics-urls=http://0.0.0.0:2381"
-            - "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
             - "--quota-backend-bytes=8589934592"
@@ -200,11 +199,19 @@ spec:
             - "--max-request-bytes=4194304"
             - "--max-txn-ops=512"
             - "--log-level=warn"
+            - "--listen-client-urls=https://0.0.0.0:2379"
+            - "--cert-file=/etc/store/tls/client/tls.crt"
+            - "--key-file=/etc/store/tls/client/tls.key"
+            - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
+            - "--client-cert-auth"
+            - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
+            - "--peer-key-file=/etc/store/tls/peer/tls.key"
+            - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
+            - "--peer-client-cert-auth"
+            - "--peer-skip-client-san-verification"
           command:
             - /app/store
           env:
-            - name: STORE_ALLOW_OPEN_PEERS
-              value: "true"
             - name: STORE_PEER_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -267,6 +274,12 @@ spec:
               name: data
             - mountPath: /tmp
               name: tmp
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+            - mountPath: /etc/store/tls/peer
+              name: tls-peer
+              readOnly: true
             - mountPath: /extra/scratch
               name: scratch
         - image: "registry.example/tail:1"
@@ -308,6 +321,28 @@ spec:
       volumes:
         - emptyDir: {}
           name: tmp
+        - name: tls-client
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-1-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-1-peer-tls
         - emptyDir: {}
           name: scratch
   updateStrategy:
@@ -318,7 +353,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: http
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -337,9 +371,9 @@ kind: StatefulSet
 metadata:
   annotations:
     storecluster.io/ticket: join
-    storecluster.io/initial-cluster: "orders-1=http://orders-1-0.orders-peers.shop.svc:2380,orders-2=http://orders-2-0.orders-peers.shop.svc:2380"
+    storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "21a6ccf6b496f471"
+    storecluster.io/applied: "1c50bc787a077fa9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -366,7 +400,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "68e5df50b39df41c"
+        storecluster.io/render: "0147d55d52264ddd"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         example.com/logs: json
       labels:
@@ -398,12 +432,11 @@ spec:
         - args:
             - "--name=orders-2"
             - "--data-dir=/data/orders-2"
-            - "--listen-client-urls=http://0.0.0.0:2379"
-            - "--advertise-client-urls=http://orders-2-0.orders-peers.shop.svc:2379"
-            - "--listen-peer-urls=http://0.0.0.0:2380"
-            - "--initial-advertise-peer-urls=http://orders-2-0.orders-peers.shop.svc:2380"
+            - "--advertise-client-urls=https://orders-2-0.orders-peers.shop.svc:2379"
+            - "--listen-peer-urls=https://0.0.0.0:2380"
+            - "--initial-advertise-peer-urls=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--listen-metrics-urls=http://0.0.0.0:2381"
-            - "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380,orders-2=http://orders-2-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
             - "--quota-backend-bytes=8589934592"
@@ -415,11 +448,19 @@ spec:
             - "--max-request-bytes=4194304"
             - "--max-txn-ops=512"
             - "--log-level=warn"
+            - "--listen-client-urls=https://0.0.0.0:2379"
+            - "--cert-file=/etc/store/tls/client/tls.crt"
+            - "--key-file=/etc/store/tls/client/tls.key"
+            - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
+            - "--client-cert-auth"
+            - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
+            - "--peer-key-file=/etc/store/tls/peer/tls.key"
+            - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
+            - "--peer-client-cert-auth"
+            - "--peer-skip-client-san-verification"
           command:
             - /app/store
           env:
-            - name: STORE_ALLOW_OPEN_PEERS
-              value: "true"
             - name: STORE_PEER_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -482,6 +523,12 @@ spec:
               name: data
             - mountPath: /tmp
               name: tmp
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+            - mountPath: /etc/store/tls/peer
+              name: tls-peer
+              readOnly: true
             - mountPath: /extra/scratch
               name: scratch
         - image: "registry.example/tail:1"
@@ -523,6 +570,28 @@ spec:
       volumes:
         - emptyDir: {}
           name: tmp
+        - name: tls-client
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-peer-tls
         - emptyDir: {}
           name: scratch
   updateStrategy:
@@ -533,7 +602,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: http
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -546,3 +614,50 @@ spec:
           requests:
             storage: "20Gi"
         storageClassName: fast
+---
+apiVersion: v1
+data:
+  ca.crt: YXV0aG9yaXR5
+  ca.key: YXV0aG9yaXR5J3Mga2V5
+  next.crt: bmV4dA==
+  next.key: bmV4dCdzIGtleQ==
+kind: Secret
+metadata:
+  labels:
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-client-ca
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+type: Opaque
+---
+apiVersion: v1
+data:
+  tls.crt: Y2VydGlmaWNhdGU=
+  tls.key: a2V5
+  ca.crt: YXV0aG9yaXRpZXM=
+kind: Secret
+metadata:
+  annotations:
+    storecluster.io/changed: "2026-11-23T10:00:00Z"
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-1-server-tls
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+type: kubernetes.io/tls

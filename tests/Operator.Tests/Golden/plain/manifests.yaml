@@ -96,9 +96,9 @@ kind: StatefulSet
 metadata:
   annotations:
     storecluster.io/ticket: form
-    storecluster.io/initial-cluster: "orders-1=http://orders-1-0.orders-peers.shop.svc:2380"
+    storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: dc3c46231a38ffbd
+    storecluster.io/applied: b1debb2e3ff81eb2
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -125,7 +125,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "1decf6d4feb066ba"
+        storecluster.io/render: "5fc6701bea1b7a5b"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -151,19 +151,26 @@ spec:
         - args:
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"
-            - "--listen-client-urls=http://0.0.0.0:2379"
-            - "--advertise-client-urls=http://orders-1-0.orders-peers.shop.svc:2379"
-            - "--listen-peer-urls=http://0.0.0.0:2380"
-            - "--initial-advertise-peer-urls=http://orders-1-0.orders-peers.shop.svc:2380"
+            - "--advertise-client-urls=https://orders-1-0.orders-peers.shop.svc:2379"
+            - "--listen-peer-urls=https://0.0.0.0:2380"
+            - "--initial-advertise-peer-urls=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--listen-metrics-urls=http://0.0.0.0:2381"
-            - "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
+            - "--listen-client-urls=https://0.0.0.0:2379"
+            - "--cert-file=/etc/store/tls/client/tls.crt"
+            - "--key-file=/etc/store/tls/client/tls.key"
+            - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
+            - "--client-cert-auth"
+            - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
+            - "--peer-key-file=/etc/store/tls/peer/tls.key"
+            - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
+            - "--peer-client-cert-auth"
+            - "--peer-skip-client-san-verification"
           command:
             - /app/store
           env:
-            - name: STORE_ALLOW_OPEN_PEERS
-              value: "true"
             - name: STORE_PEER_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -217,6 +224,12 @@ spec:
               name: data
             - mountPath: /tmp
               name: tmp
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+            - mountPath: /etc/store/tls/peer
+              name: tls-peer
+              readOnly: true
       enableServiceLinks: false
       securityContext:
         fsGroup: 1654
@@ -237,6 +250,28 @@ spec:
       volumes:
         - emptyDir: {}
           name: tmp
+        - name: tls-client
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-1-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-1-peer-tls
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:
@@ -245,7 +280,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: http
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -263,9 +297,9 @@ kind: StatefulSet
 metadata:
   annotations:
     storecluster.io/ticket: join
-    storecluster.io/initial-cluster: "orders-1=http://orders-1-0.orders-peers.shop.svc:2380,orders-2=http://orders-2-0.orders-peers.shop.svc:2380"
+    storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "16d348cbe9c0db07"
+    storecluster.io/applied: ecd129c1128c762e
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -292,7 +326,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "1decf6d4feb066ba"
+        storecluster.io/render: "5fc6701bea1b7a5b"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -318,19 +352,26 @@ spec:
         - args:
             - "--name=orders-2"
             - "--data-dir=/data/orders-2"
-            - "--listen-client-urls=http://0.0.0.0:2379"
-            - "--advertise-client-urls=http://orders-2-0.orders-peers.shop.svc:2379"
-            - "--listen-peer-urls=http://0.0.0.0:2380"
-            - "--initial-advertise-peer-urls=http://orders-2-0.orders-peers.shop.svc:2380"
+            - "--advertise-client-urls=https://orders-2-0.orders-peers.shop.svc:2379"
+            - "--listen-peer-urls=https://0.0.0.0:2380"
+            - "--initial-advertise-peer-urls=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--listen-metrics-urls=http://0.0.0.0:2381"
-            - "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380,orders-2=http://orders-2-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
+            - "--listen-client-urls=https://0.0.0.0:2379"
+            - "--cert-file=/etc/store/tls/client/tls.crt"
+            - "--key-file=/etc/store/tls/client/tls.key"
+            - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
+            - "--client-cert-auth"
+            - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
+            - "--peer-key-file=/etc/store/tls/peer/tls.key"
+            - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
+            - "--peer-client-cert-auth"
+            - "--peer-skip-client-san-verification"
           command:
             - /app/store
           env:
-            - name: STORE_ALLOW_OPEN_PEERS
-              value: "true"
             - name: STORE_PEER_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -384,6 +425,12 @@ spec:
               name: data
             - mountPath: /tmp
               name: tmp
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+            - mountPath: /etc/store/tls/peer
+              name: tls-peer
+              readOnly: true
       enableServiceLinks: false
       securityContext:
         fsGroup: 1654
@@ -404,6 +451,28 @@ spec:
       volumes:
         - emptyDir: {}
           name: tmp
+        - name: tls-client
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-peer-tls
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:
@@ -412,7 +481,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: http
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -424,3 +492,43 @@ spec:
         resources:
           requests:
             storage: "8Gi"
+---
+apiVersion: v1
+data:
+  ca.crt: YXV0aG9yaXR5
+  ca.key: YXV0aG9yaXR5J3Mga2V5
+  next.crt: bmV4dA==
+  next.key: bmV4dCdzIGtleQ==
+kind: Secret
+metadata:
+  labels:
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-client-ca
+  namespace: shop
+type: Opaque
+---
+apiVersion: v1
+data:
+  tls.crt: Y2VydGlmaWNhdGU=
+  tls.key: a2V5
+  ca.crt: YXV0aG9yaXRpZXM=
+kind: Secret
+metadata:
+  annotations:
+    storecluster.io/changed: "2026-11-23T10:00:00Z"
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-1-server-tls
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+type: kubernetes.io/tls

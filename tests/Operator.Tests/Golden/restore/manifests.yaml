@@ -96,9 +96,9 @@ kind: StatefulSet
 metadata:
   annotations:
     storecluster.io/ticket: form
-    storecluster.io/initial-cluster: "orders-1=http://orders-1-0.orders-peers.shop.svc:2380"
+    storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: f9be99cb32f1d15c
+    storecluster.io/applied: be7199eff54673dc
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -125,7 +125,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "772f1a5a9f2f93e4"
+        storecluster.io/render: "6cfc3596c97766aa"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp,backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -151,19 +151,26 @@ spec:
         - args:
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"
-            - "--listen-client-urls=http://0.0.0.0:2379"
-            - "--advertise-client-urls=http://orders-1-0.orders-peers.shop.svc:2379"
-            - "--listen-peer-urls=http://0.0.0.0:2380"
-            - "--initial-advertise-peer-urls=http://orders-1-0.orders-peers.shop.svc:2380"
+            - "--advertise-client-urls=https://orders-1-0.orders-peers.shop.svc:2379"
+            - "--listen-peer-urls=https://0.0.0.0:2380"
+            - "--initial-advertise-peer-urls=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--listen-metrics-urls=http://0.0.0.0:2381"
-            - "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
+            - "--listen-client-urls=https://0.0.0.0:2379"
+            - "--cert-file=/etc/store/tls/client/tls.crt"
+            - "--key-file=/etc/store/tls/client/tls.key"
+            - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
+            - "--client-cert-auth"
+            - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
+            - "--peer-key-file=/etc/store/tls/peer/tls.key"
+            - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
+            - "--peer-client-cert-auth"
+            - "--peer-skip-client-san-verification"
           command:
             - /app/store
           env:
-            - name: STORE_ALLOW_OPEN_PEERS
-              value: "true"
             - name: STORE_PEER_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -221,12 +228,22 @@ spec:
               name: data
             - mountPath: /tmp
               name: tmp
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+            - mountPath: /etc/store/tls/peer
+              name: tls-peer
+              readOnly: true
         - args:
             - "--location=/etc/store/backup/volume"
             - "--drill-interval=0s"
-            - "--endpoint=http://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--endpoint=https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--cacert=/etc/store/tls/client/ca.crt"
+            - "--cert=/etc/store/tls/client/tls.crt"
+            - "--key=/etc/store/tls/client/tls.key"
             - "--scratch-dir=/scratch"
             - "--listen-metrics-urls=http://0.0.0.0:2385"
+            - "--listen-control-urls=https://0.0.0.0:2386"
           command:
             - /app/store
             - agent
@@ -237,8 +254,6 @@ spec:
                   fieldPath: metadata.name
             - name: STORE_SCRATCH_LIMIT
               value: "17179869184"
-            - name: STORE_REQUEST_TOKEN
-              value: token
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -254,6 +269,9 @@ spec:
           ports:
             - containerPort: 2385
               name: backup
+              protocol: TCP
+            - containerPort: 2386
+              name: backup-control
               protocol: TCP
           resources:
             limits:
@@ -275,6 +293,9 @@ spec:
               name: tmp
             - mountPath: /etc/store/backup/volume
               name: backup-volume
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
       enableServiceLinks: false
       initContainers:
         - args:
@@ -289,9 +310,9 @@ spec:
             - "--once"
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"
-            - "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-token=token"
-            - "--initial-advertise-peer-urls=http://orders-1-0.orders-peers.shop.svc:2380"
+            - "--initial-advertise-peer-urls=https://orders-1-0.orders-peers.shop.svc:2380"
           command:
             - /app/store
             - snapshot
@@ -346,6 +367,28 @@ spec:
         - name: backup-volume
           persistentVolumeClaim:
             claimName: backups
+        - name: tls-client
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-1-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-1-peer-tls
         - name: restore-credentials
           secret:
             defaultMode: 288
@@ -376,7 +419,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: http
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -394,9 +436,9 @@ kind: StatefulSet
 metadata:
   annotations:
     storecluster.io/ticket: join
-    storecluster.io/initial-cluster: "orders-1=http://orders-1-0.orders-peers.shop.svc:2380,orders-2=http://orders-2-0.orders-peers.shop.svc:2380"
+    storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: ffebd6fc50a08dc9
+    storecluster.io/applied: "81a1b87e2a5c9b4b"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -423,7 +465,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "772f1a5a9f2f93e4"
+        storecluster.io/render: "6cfc3596c97766aa"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp,backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -449,19 +491,26 @@ spec:
         - args:
             - "--name=orders-2"
             - "--data-dir=/data/orders-2"
-            - "--listen-client-urls=http://0.0.0.0:2379"
-            - "--advertise-client-urls=http://orders-2-0.orders-peers.shop.svc:2379"
-            - "--listen-peer-urls=http://0.0.0.0:2380"
-            - "--initial-advertise-peer-urls=http://orders-2-0.orders-peers.shop.svc:2380"
+            - "--advertise-client-urls=https://orders-2-0.orders-peers.shop.svc:2379"
+            - "--listen-peer-urls=https://0.0.0.0:2380"
+            - "--initial-advertise-peer-urls=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--listen-metrics-urls=http://0.0.0.0:2381"
-            - "--initial-cluster=orders-1=http://orders-1-0.orders-peers.shop.svc:2380,orders-2=http://orders-2-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
+            - "--listen-client-urls=https://0.0.0.0:2379"
+            - "--cert-file=/etc/store/tls/client/tls.crt"
+            - "--key-file=/etc/store/tls/client/tls.key"
+            - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
+            - "--client-cert-auth"
+            - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
+            - "--peer-key-file=/etc/store/tls/peer/tls.key"
+            - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
+            - "--peer-client-cert-auth"
+            - "--peer-skip-client-san-verification"
           command:
             - /app/store
           env:
-            - name: STORE_ALLOW_OPEN_PEERS
-              value: "true"
             - name: STORE_PEER_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -519,12 +568,22 @@ spec:
               name: data
             - mountPath: /tmp
               name: tmp
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+            - mountPath: /etc/store/tls/peer
+              name: tls-peer
+              readOnly: true
         - args:
             - "--location=/etc/store/backup/volume"
             - "--drill-interval=0s"
-            - "--endpoint=http://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--endpoint=https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--cacert=/etc/store/tls/client/ca.crt"
+            - "--cert=/etc/store/tls/client/tls.crt"
+            - "--key=/etc/store/tls/client/tls.key"
             - "--scratch-dir=/scratch"
             - "--listen-metrics-urls=http://0.0.0.0:2385"
+            - "--listen-control-urls=https://0.0.0.0:2386"
           command:
             - /app/store
             - agent
@@ -535,8 +594,6 @@ spec:
                   fieldPath: metadata.name
             - name: STORE_SCRATCH_LIMIT
               value: "17179869184"
-            - name: STORE_REQUEST_TOKEN
-              value: token
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -552,6 +609,9 @@ spec:
           ports:
             - containerPort: 2385
               name: backup
+              protocol: TCP
+            - containerPort: 2386
+              name: backup-control
               protocol: TCP
           resources:
             limits:
@@ -573,6 +633,9 @@ spec:
               name: tmp
             - mountPath: /etc/store/backup/volume
               name: backup-volume
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
       enableServiceLinks: false
       securityContext:
         fsGroup: 1654
@@ -599,6 +662,28 @@ spec:
         - name: backup-volume
           persistentVolumeClaim:
             claimName: backups
+        - name: tls-client
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-peer-tls
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:
@@ -607,7 +692,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: http
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -619,3 +703,43 @@ spec:
         resources:
           requests:
             storage: "8Gi"
+---
+apiVersion: v1
+data:
+  ca.crt: YXV0aG9yaXR5
+  ca.key: YXV0aG9yaXR5J3Mga2V5
+  next.crt: bmV4dA==
+  next.key: bmV4dCdzIGtleQ==
+kind: Secret
+metadata:
+  labels:
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-client-ca
+  namespace: shop
+type: Opaque
+---
+apiVersion: v1
+data:
+  tls.crt: Y2VydGlmaWNhdGU=
+  tls.key: a2V5
+  ca.crt: YXV0aG9yaXRpZXM=
+kind: Secret
+metadata:
+  annotations:
+    storecluster.io/changed: "2026-11-23T10:00:00Z"
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-1-server-tls
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+type: kubernetes.io/tls

@@ -98,7 +98,7 @@ metadata:
     storecluster.io/ticket: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "3318dd481d63aa3e"
+    storecluster.io/applied: "0cdfb8edf2628211"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -125,7 +125,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: d45418287e6b583c
+        storecluster.io/render: fb2fce649fdc1de1
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -151,7 +151,6 @@ spec:
         - args:
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"
-            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--advertise-client-urls=https://orders-1-0.orders-peers.shop.svc:2379"
             - "--listen-peer-urls=https://0.0.0.0:2380"
             - "--initial-advertise-peer-urls=https://orders-1-0.orders-peers.shop.svc:2380"
@@ -159,6 +158,7 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
+            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
             - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
@@ -279,7 +279,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: https
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -299,7 +298,7 @@ metadata:
     storecluster.io/ticket: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: ce3ac32564d82180
+    storecluster.io/applied: "322c7a829a39d1bb"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -326,7 +325,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: d45418287e6b583c
+        storecluster.io/render: fb2fce649fdc1de1
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -352,7 +351,6 @@ spec:
         - args:
             - "--name=orders-2"
             - "--data-dir=/data/orders-2"
-            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--advertise-client-urls=https://orders-2-0.orders-peers.shop.svc:2379"
             - "--listen-peer-urls=https://0.0.0.0:2380"
             - "--initial-advertise-peer-urls=https://orders-2-0.orders-peers.shop.svc:2380"
@@ -360,6 +358,7 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
+            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
             - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
@@ -480,7 +479,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: https
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders

@@ -98,7 +98,7 @@ metadata:
     storecluster.io/ticket: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "6718cfb309ce24e9"
+    storecluster.io/applied: "0da0f36e6fe76c15"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -125,7 +125,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: e507daa489574dd3
+        storecluster.io/render: "2f4986e8431e4a08"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -151,7 +151,6 @@ spec:
         - args:
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"
-            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--advertise-client-urls=https://orders-1-0.orders-peers.shop.svc:2379"
             - "--listen-peer-urls=https://0.0.0.0:2380"
             - "--initial-advertise-peer-urls=https://orders-1-0.orders-peers.shop.svc:2380"
@@ -159,6 +158,7 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
+            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
             - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
@@ -280,7 +280,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: https
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -300,7 +299,7 @@ metadata:
     storecluster.io/ticket: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "4074c2d6025e7763"
+    storecluster.io/applied: e52719d2decf8807
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -327,7 +326,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: e507daa489574dd3
+        storecluster.io/render: "2f4986e8431e4a08"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -353,7 +352,6 @@ spec:
         - args:
             - "--name=orders-2"
             - "--data-dir=/data/orders-2"
-            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--advertise-client-urls=https://orders-2-0.orders-peers.shop.svc:2379"
             - "--listen-peer-urls=https://0.0.0.0:2380"
             - "--initial-advertise-peer-urls=https://orders-2-0.orders-peers.shop.svc:2380"
@@ -361,6 +359,7 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
+            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
             - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
@@ -482,7 +481,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: https
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders

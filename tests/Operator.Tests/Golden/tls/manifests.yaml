@@ -98,7 +98,7 @@ metadata:
     storecluster.io/ticket: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "1e52556314ba5945"
+    storecluster.io/applied: "8486bb4802d124a4"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -125,7 +125,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: aaea9a4f8121bdf4
+        storecluster.io/render: "86cc65726fb70e97"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -151,7 +151,6 @@ spec:
         - args:
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"
-            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--advertise-client-urls=https://orders-1-0.orders-peers.shop.svc:2379"
             - "--listen-peer-urls=https://0.0.0.0:2380"
             - "--initial-advertise-peer-urls=https://orders-1-0.orders-peers.shop.svc:2380"
@@ -160,6 +159,7 @@ spec:
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
             - "--log-level=warn"
+            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
             - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
@@ -281,7 +281,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: https
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -301,7 +300,7 @@ metadata:
     storecluster.io/ticket: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: c1859a91666e9af7
+    storecluster.io/applied: "0aed65573885e492"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -328,7 +327,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: aaea9a4f8121bdf4
+        storecluster.io/render: "86cc65726fb70e97"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -354,7 +353,6 @@ spec:
         - args:
             - "--name=orders-2"
             - "--data-dir=/data/orders-2"
-            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--advertise-client-urls=https://orders-2-0.orders-peers.shop.svc:2379"
             - "--listen-peer-urls=https://0.0.0.0:2380"
             - "--initial-advertise-peer-urls=https://orders-2-0.orders-peers.shop.svc:2380"
@@ -363,6 +361,7 @@ spec:
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
             - "--log-level=warn"
+            - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
             - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
@@ -484,7 +483,6 @@ spec:
       metadata:
         annotations:
           storecluster.io/cluster-token: token
-          storecluster.io/peer-scheme: https
         labels:
           app.kubernetes.io/managed-by: store-operator
           storecluster.io/cluster: orders
@@ -506,19 +504,10 @@ data:
 kind: Secret
 metadata:
   labels:
-    app.kubernetes.io/name: store
-    app.kubernetes.io/instance: orders
     app.kubernetes.io/managed-by: store-operator
     storecluster.io/cluster: orders
   name: orders-client-ca
   namespace: shop
-  ownerReferences:
-    - apiVersion: storecluster.io/v1beta1
-      blockOwnerDeletion: true
-      controller: true
-      kind: StoreCluster
-      name: orders
-      uid: "00000000-0000-0000-0000-000000000001"
 type: Opaque
 ---
 apiVersion: v1

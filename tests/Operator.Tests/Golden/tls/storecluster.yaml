@@ -9,6 +9,6 @@ spec:
     client:
       mode: Mutual
       issuer:
-        selfSigned: { validityHours: 720, authorityValidityHours: 8760 }
+        selfSigned: { validityHours: 720, caValidityHours: 8760 }
     peer: {}
     extraSANs: [store.example, 192.0.2.7]

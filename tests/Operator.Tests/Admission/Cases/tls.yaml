@@ -1,0 +1,49 @@
+- spec: { tls: {} }
+- spec: { tls: { client: { mode: Plaintext } } }
+- { old: { tls: { client: { mode: Plaintext } } }, spec: { tls: { client: { mode: Permissive } } } }
+- { old: { tls: { client: { mode: Permissive } } }, spec: { tls: { client: { mode: Plaintext } } } }
+- { old: { tls: { client: { mode: Permissive } } }, spec: { tls: { client: { mode: Server } } } }
+- { old: { tls: { client: { mode: Permissive } } }, spec: {} }
+- { old: {}, spec: { tls: { client: { mode: Permissive } } } }
+- { old: {}, spec: { tls: { client: { mode: Server } } } }
+- { old: { tls: { client: { mode: Server } } }, spec: {} }
+- old: { tls: { client: { mode: Plaintext } } }
+  spec: {}
+  rejected: set it to Permissive first
+- old: { tls: { client: { mode: Plaintext } } }
+  spec: { tls: { client: { mode: Server } } }
+  rejected: set it to Permissive first
+- old: {}
+  spec: { tls: { client: { mode: Plaintext } } }
+  rejected: set it to Permissive first
+- old: { tls: { client: { mode: Server } } }
+  spec: { tls: { client: { mode: Plaintext } } }
+  rejected: set it to Permissive first
+- old: {}
+  spec: { tls: { client: { issuer: { selfSigned: { validityHours: 24 } } } } }
+- old: { tls: { client: { mode: Plaintext } } }
+  spec: { tls: { client: { mode: Permissive, issuer: { certManager: { issuerRef: { name: a } } } } } }
+- old: {}
+  spec: { tls: { client: { issuer: { certManager: { issuerRef: { name: a } } } } } }
+  rejected: only while the mode is Plaintext
+- old: { tls: { client: { mode: Plaintext, issuer: { certManager: { issuerRef: { name: a } } } } } }
+  spec: { tls: { client: { mode: Plaintext } } }
+  rejected: only from selfSigned
+- old: { tls: { peer: { issuer: { provided: { memberSecretRef: { name: a } } } } } }
+  spec: {}
+  rejected: tls.peer.issuer is immutable
+- spec: { tls: { peer: { issuer: {} } } }
+  rejected: exactly one of selfSigned, provided and certManager
+- spec: { tls: { client: { issuer: { selfSigned: {}, provided: { memberSecretRef: { name: a } } } } } }
+  rejected: exactly one of selfSigned, provided and certManager
+- spec: { tls: { peer: { issuer: { selfSigned: { validityHours: 2, caValidityHours: 5 } } } } }
+  rejected: at least three times validityHours
+- spec: { tls: { rotateCABefore: "2026-11-27T08:00:00Z" } }
+- spec: { tls: { rotateCABefore: "2026-02-31T08:00:00Z" } }
+  rejected: rotateCABefore
+- spec:
+    tls:
+      rotateCABefore: "2026-11-27T08:00:00Z"
+      client: { issuer: { provided: { memberSecretRef: { name: a } } } }
+      peer: { issuer: { provided: { memberSecretRef: { name: a } } } }
+  rejected: applies only to selfSigned issuers

@@ -1,0 +1,72 @@
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>The CAs live as long as the data.</summary>
+public sealed class SecretRetentionTests : IDisposable
+{
+    const string Orders = Scenario.Cluster,
+        Retain = RetentionPolicySpec.Retain,
+        Delete = RetentionPolicySpec.Delete;
+
+    readonly Simulation simulation = new();
+
+    public void Dispose() => simulation.Dispose();
+
+    [Theory]
+    [InlineData(Retain)]
+    [InlineData(Delete)]
+    public void A_recreated_cluster_with_retained_volumes_has_the_same_CAs_and_client_Secret(string earlier)
+    {
+        Apply(earlier);
+        Apply(Retain);
+        var client = simulation.Tls.ClientOf(Orders);
+        DeleteCluster();
+        var retained = Secrets();
+        Assert.Equal(["orders-client-ca", "orders-client-tls", "orders-peer-ca"], retained.Keys);
+        Apply(Retain);
+        Assert.Null(simulation.Tls.RefusalOf(client));
+        Assert.Empty(retained.Except(Secrets()));
+    }
+
+    [Theory]
+    [InlineData(Retain)]
+    [InlineData(Delete)]
+    public void They_are_deleted_with_the_volumes(string earlier)
+    {
+        Apply(earlier);
+        Apply(Delete);
+        DeleteCluster();
+        Assert.Empty(Secrets());
+    }
+
+    [Fact]
+    public void A_Secret_with_the_name_of_a_CA_that_the_operator_did_not_write_is_not_used()
+    {
+        simulation.Secret("orders-client-ca", "something else");
+        var before = Secrets();
+        simulation.Apply(Orders, Scenario.Spec(1));
+        simulation.Run(TimeSpan.FromMinutes(1));
+        Assert.Empty(before.Except(Secrets()));
+        Assert.False(simulation.Has("orders-1"));
+    }
+
+    void Apply(string whenDeleted)
+    {
+        var storage = new StorageSpec { RetentionPolicy = new() { WhenDeleted = whenDeleted } };
+        simulation.Apply(Orders, Scenario.Spec(1) with { Storage = storage });
+        simulation.RunUntilSettled(Orders);
+    }
+
+    void DeleteCluster()
+    {
+        simulation.Delete("storeclusters", Orders);
+        simulation.Run(TimeSpan.FromMinutes(1));
+    }
+
+    Dictionary<string, string> Secrets() =>
+        simulation
+            .Table.List("secrets")
+            .ToDictionary(secret => ObjectTable.KeyOf(secret).Name, secret => secret["data"]!.ToJsonString());
+}
