@@ -8,7 +8,7 @@ export DOTNET_SKIP_WORKLOAD_INTEGRITY_CHECK = 1
 # Analyzers take longer than the compiler. They are heard where all is built at once: in the solution, by `make test`.
 PUBLISH = dotnet publish -c $(CONFIGURATION) --use-current-runtime --no-self-contained -p:RunAnalyzers=false -v q --nologo
 
-.PHONY: help sdk build next-format test test-all soak demo demo-down bench images release crds format
+.PHONY: help sdk build plugin next-format test test-all soak demo demo-down bench images release crds format
 
 help:
 	@printf '%s\n' \
@@ -20,6 +20,7 @@ help:
 	  'make bench      the store beside etcd, in ratios (BENCH_ARGS="--quick" for a short run)' \
 	  'make next-format  out/store-next/store, the other side of the tests of upgrades' \
 	  'make build      out/store/store and out/operator/store-operator' \
+	  'make plugin     out/plugin/kubectl-storecluster, the kubectl plugin for this machine' \
 	  'make images     out/images/store.tar and out/images/operator.tar' \
 	  'make release VERSION=1.2.3  out/release: images for both architectures, chart, plugin, bills of materials, checksums' \
 	  'make crds       crds/ and the chart'\''s copy, after a change of the API types' \
@@ -31,6 +32,10 @@ build: sdk
 	@echo 'out/store/store is there. The operator follows: half a minute'
 	@$(PUBLISH) operator/Operator.Controller -o out/operator
 	@echo 'out/operator/store-operator is there'
+
+plugin: sdk
+	@CONFIGURATION=$(CONFIGURATION) .ci/publish-plugin out/plugin
+	@echo 'Copy out/plugin/kubectl-storecluster to a directory on your PATH'
 
 # The next version as far as its format on disk goes, for the tests of upgrades; objects of its own, so that it does not disturb the others.
 next-format:

@@ -18,6 +18,7 @@ public sealed class DependencyTests
         ["Store"] = ["Store.Server", "Store.Agent"],
         ["Operator.Core"] = ["Store.Trust"],
         ["Operator.Controller"] = ["Operator.Core", "Store.Protocol", "Store.Trust"],
+        ["Operator.Cli"] = ["Operator.Core", "Store.Trust"],
         ["Store.Simulation"] = ["Store.State", "Store.Raft"],
     };
 

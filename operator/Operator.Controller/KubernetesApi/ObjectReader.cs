@@ -71,6 +71,8 @@ static class ObjectReader
             : read;
     }
 
+    const int RequestMost = 128;
+
     /// <summary>What is read of the metadata of our own kinds. A tenant may write a megabyte into all the rest of it,
     /// and hundreds of objects are in memory at once.</summary>
     static V1ObjectMeta Kept(V1ObjectMeta all) =>
@@ -87,6 +89,11 @@ static class ObjectReader
                 .Annotations?.Where(one => Annotations.Requests.Contains(one.Key))
                 .ToDictionary(one => one.Key, one => Bounded(one.Value, PathMost)),
             Labels = Labels.IsBroughtBack(all) ? Labels.BroughtBack : null,
+            Annotations = all
+                .Annotations?.Where(pair =>
+                    Annotations.Requests.Contains(pair.Key) && pair.Value?.Length <= RequestMost
+                )
+                .ToDictionary(),
             OwnerReferences = all
                 .OwnerReferences?.Where(owner => owner is { Controller: true, Uid.Length: <= UidMost })
                 .Take(1)

@@ -20,6 +20,7 @@ public enum Reason
     Recoverable,
     RemovedElsewhere,
     Repaired,
+    ReplacedOnRequest,
     Restored,
     ScaledDown,
     Scheduled,

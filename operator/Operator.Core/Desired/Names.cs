@@ -35,6 +35,15 @@ public static class Ports
 
 public static class Annotations
 {
+    /// <summary>On a StoreCluster: the name of a member to replace.</summary>
+    public const string ReplaceMember = "storecluster.io/replace-member";
+
+    /// <summary>On a StoreCluster: MEMBER@TERM. See <see cref="LeaderTransfer"/>.</summary>
+    public const string TransferLeader = "storecluster.io/transfer-leader";
+
+    /// <summary>The annotations of a StoreCluster that the operator reads.</summary>
+    public static readonly IReadOnlyList<string> Requests = [ReplaceMember, TransferLeader];
+
     /// <summary>Fingerprint of the object as it was last applied: a change of it is what makes the operator apply
     /// again.</summary>
     public const string Applied = "storecluster.io/applied";

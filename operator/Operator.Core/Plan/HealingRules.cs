@@ -33,7 +33,8 @@ static class HealingRules
         if (healing.Mode == HealingSpec.Manual)
             return new Decision.Decline(
                 Reason.ManualHealing,
-                $"{lost.Loss!.Message}; spec.healing.mode is Manual, so {lost.Name} is not replaced"
+                $"{lost.Loss!.Message}; spec.healing.mode is Manual, so {lost.Name} is not replaced until you"
+                    + $" run kubectl storecluster replace-member {diagnosis.View.Name} {lost.Name}"
             );
         if (diagnosis.View.ObservedAt < due)
             return new Decision.Decline(
@@ -61,13 +62,13 @@ static class HealingRules
         return loss.Since > DateTime.MaxValue.AddSeconds(-seconds) ? DateTime.MaxValue : loss.Since.AddSeconds(seconds);
     }
 
-    static bool GivesWay(Diagnosis diagnosis, OperationStatus operation) =>
+    public static bool GivesWay(Diagnosis diagnosis, OperationStatus operation) =>
         operation.Kind == Operations.Add
         && diagnosis.Find(operation.Member) is { } joining
         && (joining.Listed is not { Started: true } || joining.Loss is not null);
 
     /// <summary>Null when those who stay are a serving quorum of those who stay.</summary>
-    static string? Endangered(Diagnosis diagnosis, MemberHealth lost)
+    public static string? Endangered(Diagnosis diagnosis, MemberHealth lost)
     {
         if (lost.Learner)
             return null;

@@ -67,9 +67,11 @@ static class MembershipRules
             : new Decision.Act(mark);
     }
 
-    /// <summary>It was given up as lost, its node came back in time, and nobody wants fewer members.</summary>
+    /// <summary>It was considered lost, its node came back in time, and it is still wanted.</summary>
     static bool IsBack(Diagnosis diagnosis, MemberHealth leaving) =>
-        Serves(leaving) && diagnosis.Voters.Count() <= diagnosis.View.Spec.Replicas;
+        Serves(leaving)
+        && diagnosis.Voters.Count() <= diagnosis.View.Spec.Replicas
+        && Replacement.Requested(diagnosis)?.Name != leaving.Name;
 
     /// <summary>Its health says no more than that it is leaving.</summary>
     static bool Serves(MemberHealth leaving) =>
@@ -194,15 +196,18 @@ static class MembershipRules
         )
             return new Decision.Act(new Step.StartOperation(Operations.Add, unfinished.Name));
         var missing = diagnosis.View.Spec.Replicas - listed.Count;
-        if (missing == 0 && !VolumeRules.OfFormerClass(diagnosis).Any())
+        if (missing == 0 && Replacement.Pending(diagnosis) is [])
             return Decision.NothingToDo;
-        if (missing == 0 && UpdateWindows.Closed(diagnosis.View) is { } closed)
+        if (
+            missing == 0
+            && Replacement.Requested(diagnosis) is null
+            && UpdateWindows.Closed(diagnosis.View) is { } closed
+        )
             return closed;
         if (missing == -1 && Successor(diagnosis) is { } successor)
             return new Decision.Decline(
                 Reason.MemberNotReady,
-                $"the member with a volume of the former StorageClass stays until {successor.Name} serves:"
-                    + $" {successor.Health.Message}"
+                $"the member that is being replaced stays until {successor.Name} is ready: {successor.Health.Message}"
             );
         if (missing < 0)
             return new Decision.Act(Remove(diagnosis, Victim(diagnosis)));
@@ -229,44 +234,40 @@ static class MembershipRules
     }
 
     static Step.StartRemoval Remove(Diagnosis diagnosis, MemberHealth victim) =>
-        VolumeRules.OfFormerClass(diagnosis).Any(member => member.Name == victim.Name)
-            ? new Step.StartRemoval(
-                victim.Name,
-                Reason.StorageClassChanged,
-                $"its volume was not of StorageClass {diagnosis.View.Spec.Storage.StorageClassName}"
-            )
-            : new Step.StartRemoval(
-                victim.Name,
-                Reason.ScaledDown,
-                $"spec.replicas was {diagnosis.View.Spec.Replicas}, and there was one member more"
-            );
+        Replacement.Removal(diagnosis, victim.Name)
+        ?? new Step.StartRemoval(
+            victim.Name,
+            Reason.ScaledDown,
+            $"spec.replicas was {diagnosis.View.Spec.Replicas}, and there was one member more"
+        );
 
-    /// <summary>Who takes the place of a member with a volume of the former StorageClass, and does not serve yet. It
-    /// would be the first to be given up.</summary>
+    /// <summary>The successor of a member that is being replaced, while it is not ready. It would otherwise be the
+    /// first to be removed.</summary>
     static MemberHealth? Successor(Diagnosis diagnosis)
     {
-        var former = VolumeRules.OfFormerClass(diagnosis).Select(member => member.Name).ToHashSet();
+        var former = Replacement.Pending(diagnosis);
         return former.Count == 0
             ? null
             : diagnosis.Voters.FirstOrDefault(voter => !voter.Ready && !former.Contains(voter.Name));
     }
 
-    /// <summary>One more than the spec says while members with volumes of a former StorageClass are replaced: the new
-    /// one votes before the old one leaves.</summary>
+    /// <summary>One more than the spec says while members are replaced: the new one votes before the old one
+    /// leaves.</summary>
     public static int Wanted(Diagnosis diagnosis) =>
-        diagnosis.View.Spec.Replicas + (VolumeRules.OfFormerClass(diagnosis).Any() ? 1 : 0);
+        diagnosis.View.Spec.Replicas + (Replacement.Pending(diagnosis) is [] ? 0 : 1);
 
     /// <summary>Who costs least: a sick one before a healthy one, a learner before a voter, one whose volume goes with
-    /// its pod or is of a former StorageClass, the leader last, and then the youngest.</summary>
+    /// its pod or that is being replaced, the leader last, and then the youngest.</summary>
     static MemberHealth Victim(Diagnosis diagnosis)
     {
         var leader = diagnosis.Leader?.Name;
-        var former = VolumeRules.OfFormerClass(diagnosis).Select(member => member.Name).ToHashSet();
+        var former = Replacement.Pending(diagnosis);
         return diagnosis
             .Members.Where(member => member.Listed is not null)
             .OrderBy(member => member.Ready)
             .ThenByDescending(member => member.Learner)
             .ThenByDescending(member => VolumeRules.LostWithPod(member) is not null)
+            .ThenByDescending(member => member.Name == Replacement.Requested(diagnosis)?.Name)
             .ThenByDescending(member => former.Contains(member.Name))
             .ThenBy(member => member.Name == leader)
             .ThenByDescending(member => member.Name.Number)

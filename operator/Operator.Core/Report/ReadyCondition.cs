@@ -74,6 +74,8 @@ static class ReadyCondition
                 Reason.Updating,
                 $"the template of {set.Metadata.Name} is being changed"
             );
+        if (Replacement.Requested(diagnosis) is { } requested)
+            return new ConditionValue("False", Reason.Replacing, $"{requested.Name} is about to be replaced");
         if (
             plan.Blocked.All(blocked => !IsForLater(blocked))
             && VolumeRules.OfFormerClass(diagnosis).FirstOrDefault() is { } former

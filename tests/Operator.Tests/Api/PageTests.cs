@@ -84,11 +84,13 @@ public sealed partial class PageTests
     public void Commands_of_a_page_have_words_that_there_are(string page)
     {
         var text = File.ReadAllText(Repository.At(page));
-        var plugin = File.ReadAllText(Repository.At("operator", "kubectl", "kubectl-storecluster"));
+        var verbs = Cli.Plugin.Parse([]).RootCommandResult.Command.Subcommands.ToDictionary(verb => verb.Name);
         Assert.All(Subcommand().Matches(text), command =>
-            Assert.Matches($@"(?m)^  (\w+ NAME, )?{command.Groups[1].Value} ", plugin)
-        );
-        Assert.All(RestoreFlag().Matches(text), flag => Assert.Contains($" {flag.Groups[1].Value})", plugin));
+        {
+            var verb = Assert.Contains(command.Groups["verb"].Value, verbs);
+            var flags = verb.Options.Concat(Cli.ConnectionOptions.All).Select(option => option.Name).Append("--help");
+            Assert.All(command.Groups["flag"].Captures, flag => Assert.Contains(flag.Value, flags));
+        });
         var values = ChartValues.All.Select(value => value.Name).ToHashSet(StringComparer.Ordinal);
         Assert.All(ChartValue().Matches(text), value => Assert.Contains(value.Groups[1].Value, values));
     }
@@ -129,11 +131,8 @@ public sealed partial class PageTests
     [GeneratedRegex(@"kubectl patch (store\w+) \S+ .*-p '(\{.*\})'")]
     private static partial Regex Patch();
 
-    [GeneratedRegex(@"kubectl storecluster ([a-z]+)")]
+    [GeneratedRegex(@"kubectl storecluster (?<verb>[a-z][-a-z]*)(?: (?<flag>--[a-z][-a-z]*)(?:=\w+)?| -?\w[-:./\w]*)*")]
     private static partial Regex Subcommand();
-
-    [GeneratedRegex(@"kubectl storecluster restore \S+ (--[\w-]+)")]
-    private static partial Regex RestoreFlag();
 
     [GeneratedRegex(@"--set '?([\w.]+)=")]
     private static partial Regex ChartValue();

@@ -1,0 +1,41 @@
+using System.Text.Json.Nodes;
+
+namespace Operator.Cli;
+
+/// <summary>The API server checks the schema, the CEL rules and the admission policies. The operator's own validation,
+/// for what CEL cannot express, then runs in this process on the defaulted objects.</summary>
+static class CheckCommand
+{
+    public static readonly Option<string> Filename = new("--filename", "-f")
+    {
+        Description = "File or directory with manifests; - reads standard input",
+        Required = true,
+    };
+
+    public static async Task RunAsync(Invocation run)
+    {
+        string[] dryRun = ["apply", "--server-side", "--force-conflicts", "--dry-run=server", "--validate=strict"];
+        var result = await run.Kubectl.TryAsync([
+            .. dryRun,
+            "--output=json",
+            $"--filename={run.Parsed.GetValue(Filename)}",
+        ]);
+        run.ExitCode = result.Succeeded ? 0 : 1;
+        foreach (var item in Kubectl.Items(result.Output))
+        {
+            var error = Validate(item);
+            Terminal.Print($"{item["kind"]} {item["metadata"]?["name"]}: {error ?? "ok"}");
+            if (error is not null)
+                run.ExitCode = 1;
+        }
+    }
+
+    static string? Validate(JsonNode item) =>
+        ((string?)item["apiVersion"] == StoreCluster.ApiVersionText ? (string?)item["kind"] : null) switch
+        {
+            StoreCluster.KindText => SpecValidation.Check(Kubectl.Read<StoreCluster>(item)),
+            StoreBackupSchedule.KindText => ScheduleRun.Mistake(Kubectl.Read<StoreBackupSchedule>(item)),
+            StoreRestore.KindText => RestoreRun.Mistake(Kubectl.Read<StoreRestore>(item).Spec),
+            _ => null,
+        };
+}

@@ -1,0 +1,19 @@
+using System.Diagnostics;
+using System.Net.Security;
+
+namespace Operator.Cli;
+
+static class ConsoleCommand
+{
+    public static async Task RunAsync(Invocation run)
+    {
+        using var tunnel = await MemberTunnel.OpenAsync(run, await run.ClusterAsync());
+        await (await tunnel.ConnectAsync(SslApplicationProtocol.Http11, run.Cancellation)).DisposeAsync();
+        using var proxy = new ConsoleProxy(token => tunnel.ConnectAsync(SslApplicationProtocol.Http11, token));
+        Terminal.Print(proxy.Link);
+        Terminal.Note("The link works in one browser. Press Ctrl-C to close the console.");
+        if (ChildProcess.Find(OperatingSystem.IsMacOS() ? "open" : "xdg-open") is { } opener)
+            Process.Start(opener, [proxy.Link]).Dispose();
+        await proxy.ServeAsync(run.Cancellation);
+    }
+}

@@ -1,0 +1,32 @@
+namespace Operator.Cli;
+
+static class LifecycleCommands
+{
+    public static async Task RestartAsync(Invocation run)
+    {
+        var (cluster, now) = (await run.ActiveClusterAsync(), Terminal.Time(DateTime.UtcNow));
+        await run.Kubectl.AnnotateAsync(cluster, "kubectl.kubernetes.io/restartedAt", now);
+        await Progress.FollowAsync(run, cluster, "rolling restart requested", current =>
+            Progress.Of(current, "All members are restarted and ready.")
+        );
+    }
+
+    public static async Task SuspendAsync(Invocation run)
+    {
+        var cluster = await run.ActiveClusterAsync(allowSuspended: true);
+        await run.ConfirmAsync(
+            $"All members of StoreCluster {cluster.Namespace()}/{cluster.Name()} will stop.",
+            "Clients cannot connect until you resume it. The volumes are kept."
+        );
+        await run.Kubectl.SetSpecAsync(cluster, "suspend", true);
+        await Progress.FollowAsync(run, cluster, "suspending", now => Progress.Of(now, "Suspended.", now.Spec.Suspend));
+    }
+
+    public static async Task ResumeAsync(Invocation run)
+    {
+        var cluster = await run.ActiveClusterAsync(allowSuspended: true);
+        // Removed rather than set to false, so that the plugin does not own a field that Helm or Flux may apply.
+        await run.Kubectl.SetSpecAsync(cluster, "suspend", null);
+        await Progress.FollowAsync(run, cluster, "resuming", now => Progress.Of(now, "Ready.", !now.Spec.Suspend));
+    }
+}

@@ -1,0 +1,75 @@
+namespace Operator.Cli;
+
+/// <summary>Requests about one member. They are annotations that the operator acts on, so they need neither the
+/// cluster's credentials nor a connection to a member.</summary>
+static class MemberCommands
+{
+    public static readonly Argument<string> Replaced = ObjectName.Argument("MEMBER", "The member to replace");
+
+    public static readonly Argument<string> Target = ObjectName.Argument(
+        "MEMBER",
+        "The new leader. By default, any ready follower",
+        optional: true
+    );
+
+    public static async Task ReplaceAsync(Invocation run)
+    {
+        var cluster = await run.ActiveClusterAsync();
+        var member = Require(cluster, run.Parsed.GetRequiredValue(Replaced));
+        if (Find(cluster, cluster.GetAnnotation(Annotations.ReplaceMember)) is { } other && other != member)
+            throw new PluginException(
+                $"{other.Name} is still being replaced; wait for it, or remove annotation {Annotations.ReplaceMember}"
+            );
+        var isKept = cluster.Spec.Storage.RetentionPolicy.WhenScaled == RetentionPolicySpec.Retain;
+        await run.ConfirmAsync(
+            $"Member {member.Name} of StoreCluster {cluster.Namespace()}/{cluster.Name()} will be removed permanently.",
+            "A new member with a new volume takes its place and copies the data from the leader.",
+            $"The volume of {member.Name} is {(isKept ? "kept" : "deleted once all members are ready")}."
+        );
+        await run.Kubectl.AnnotateAsync(cluster, Annotations.ReplaceMember, member.Name);
+        await Progress.FollowAsync(run, cluster, $"replacing {member.Name}", now =>
+            Progress.Of(now, $"{member.Name} is replaced. Members: {Names(now)}", Find(now, member.Name) is null)
+        );
+    }
+
+    public static async Task TransferAsync(Invocation run)
+    {
+        var cluster = await run.ActiveClusterAsync();
+        var (target, term) = (ChooseLeader(cluster, run.Parsed.GetValue(Target)), cluster.Status!.Term ?? 0);
+        await run.Kubectl.AnnotateAsync(cluster, Annotations.TransferLeader, LeaderTransfer.Request(target, term));
+        await Progress.FollowAsync(run, cluster, $"transferring leadership to {target}", now => now.Status switch
+            {
+                { Leader: var leader } when leader == target => new(Done: true, $"{target} is the leader."),
+                { Leader: { } other } when now.Status.Term > term => throw new PluginException(
+                    $"{other} won an election in the meantime; try again"
+                ),
+                _ => new(
+                    Done: false,
+                    now.Status?.Blocked?.FirstOrDefault(one => one.Rule == RuleId.TransferLeader)?.Message
+                ),
+            });
+    }
+
+    static string ChooseLeader(StoreCluster cluster, string? wanted)
+    {
+        if (cluster.Status is not { Leader: { } leader, Members: { } members })
+            throw new PluginException($"there is no leader; see kubectl storecluster status {cluster.Name()}");
+        var candidates = wanted is null ? members.Where(member => member.Name != leader) : [Require(cluster, wanted)];
+        return candidates
+            .FirstOrDefault(member => member is { Role: not "Learner", State: nameof(MemberState.Ready) })
+            ?.Name
+            ?? throw new PluginException(
+                wanted is null ? $"{leader} is the only ready voting member" : $"{wanted} is not a ready voting member"
+            );
+    }
+
+    static MemberStatus? Find(StoreCluster cluster, string? name) =>
+        cluster.Status?.Members?.FirstOrDefault(member => member.Name == name);
+
+    static MemberStatus Require(StoreCluster cluster, string name) =>
+        Find(cluster, name)
+        ?? throw new PluginException($"StoreCluster {cluster.Name()} has no member {name}. Members: {Names(cluster)}");
+
+    static string Names(StoreCluster cluster) =>
+        string.Join(", ", cluster.Status?.Members?.Select(member => member.Name) ?? ["none"]);
+}

@@ -1,0 +1,71 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace Operator.Cli;
+
+static class ReportCommand
+{
+    const string Children = "statefulsets.apps,pods,services,pvc,pdb,networkpolicies.networking.k8s.io";
+
+    static readonly string[] LogFlags = ["--all-containers", "--ignore-errors", "--prefix", "--tail=5000"];
+
+    public static async Task RunAsync(Invocation run)
+    {
+        var cluster = await run.ClusterAsync();
+        var name = $"storecluster-{cluster.Name()}-{DateTime.UtcNow:yyyyMMdd-HHmmss}";
+        // CreateNew neither overwrites a file nor follows a symbolic link.
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        await using var gzip = new GZipStream(new FileStream($"{name}.tar.gz", options), CompressionLevel.Optimal);
+        await using var archive = new TarWriter(gzip);
+        await foreach (var (file, text) in CollectAsync(run, cluster))
+        {
+            var content = new MemoryStream(Encoding.UTF8.GetBytes(Redaction.Text(text)));
+            var entry = new PaxTarEntry(TarEntryType.RegularFile, $"{name}/{file}") { DataStream = content };
+            await archive.WriteEntryAsync(entry, run.Cancellation);
+        }
+
+        Terminal.Print($"{name}.tar.gz");
+        Terminal.Note("It contains no Secrets, but logs may name keys and other clusters. Review it before sharing.");
+    }
+
+    /// <summary>A part that the user may not read is replaced by kubectl's error.</summary>
+    static async IAsyncEnumerable<(string File, string Text)> CollectAsync(Invocation run, StoreCluster cluster)
+    {
+        var (kubectl, name) = (run.Kubectl with { Quiet = true }, cluster.Name());
+        string[] backups = [Kubectl.Resource<StoreBackup>(), Kubectl.Resource<StoreBackupSchedule>()];
+        var requests = string.Join(',', [.. backups, Kubectl.Resource<StoreRestore>()]);
+        var members = $"--selector={MemberPod.Selector(cluster)}";
+        yield return ("version.txt", await TextAsync(kubectl, "version"));
+        yield return ("storecluster.json", await JsonAsync(kubectl, _ => true, Kubectl.Reference<StoreCluster>(name)));
+        yield return ("objects.json", await JsonAsync(kubectl, item => IsOwn(item["metadata"]), Children, members));
+        yield return ("backups.json", await JsonAsync(kubectl, item => IsOwn(item["spec"]?["clusterRef"]), requests));
+        yield return ("events.json", await JsonAsync(kubectl, item => IsOwn(item["involvedObject"]), "events"));
+        var system = kubectl.In(run.Parsed.GetRequiredValue(ConnectionOptions.OperatorNamespace));
+        var logs = (await MemberPod.ListAsync(run.Kubectl, cluster))
+            .Select(pod => (File: pod.Member.Pod, From: kubectl, Pods: $"pod/{pod.Member.Pod}"))
+            .Append(("operator", system, $"--selector=app.kubernetes.io/name={Labels.Operator}"));
+        foreach (var (file, from, pods) in logs)
+        {
+            yield return ($"{file}.log", await TextAsync(from, ["logs", pods, .. LogFlags]));
+            yield return ($"{file}.previous.log", await TextAsync(from, ["logs", pods, "--previous", .. LogFlags]));
+        }
+
+        bool IsOwn(JsonNode? reference) => OwnNames.Contains(name, (string?)reference?["name"] ?? "");
+    }
+
+    static async Task<string> JsonAsync(Kubectl kubectl, Func<JsonNode, bool> wanted, params string[] what)
+    {
+        var result = await kubectl.TryAsync(["get", .. what, "--output=json"]);
+        var items = Kubectl.Items(result.Output).Where(wanted);
+        return Redaction.Json(result.Succeeded ? items : items.Append(new JsonObject { ["error"] = result.Error }));
+    }
+
+    static async Task<string> TextAsync(Kubectl kubectl, params string[] arguments)
+    {
+        var result = await kubectl.TryAsync(arguments);
+        return result.Output + result.Error;
+    }
+}

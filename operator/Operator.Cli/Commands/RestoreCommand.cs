@@ -1,0 +1,91 @@
+using System.Diagnostics;
+
+namespace Operator.Cli;
+
+/// <summary>Creates a StoreRestore, shows the operator's plan, and confirms it if the user does.</summary>
+static class RestoreCommand
+{
+    /// <summary>How long a restore may be Pending: the operator may still be querying the backup agents.</summary>
+    static readonly TimeSpan PendingGrace = TimeSpan.FromSeconds(15);
+
+    static readonly Option<string> Time = new("--time") { Description = "Point in time, such as 2026-11-27T20:34:00Z" };
+
+    static readonly Option<long?> Revision = new("--revision") { Description = "Revision to restore" };
+
+    static readonly Option<string> Backup = new("--backup") { Description = "StoreBackup to restore" };
+
+    static readonly Option<string> ClusterId = new("--cluster-id")
+    {
+        Description = "Use the backups of an earlier cluster of this name",
+    };
+
+    static readonly Option<string> Member = new("--member")
+    {
+        Description = "After a permanent loss of quorum, recover from the volume of this member, or of the Best one",
+    };
+
+    static readonly Option<string> SafetyBackup = new("--safety-backup")
+    {
+        Description = "Whether to back up the current data first: Required, IfPossible or None",
+        DefaultValueFactory = _ => StoreRestoreSpec.Required,
+    };
+
+    public static readonly Option[] Options = [Time, Revision, Backup, ClusterId, Member, SafetyBackup];
+
+    public static async Task RunAsync(Invocation run)
+    {
+        var restore = await run.Kubectl.CreateAsync(Request(run.Parsed, await run.ClusterAsync()));
+        string confirmation;
+        try
+        {
+            confirmation = await ReviewAsync(run, restore);
+        }
+        catch
+        {
+            // Also after Ctrl-C: a request that is left behind could be confirmed by mistake later.
+            var kubectl = run.Kubectl with { Cancellation = CancellationToken.None };
+            await kubectl.TryAsync(["delete", Kubectl.Reference<StoreRestore>(restore.Name()), "--ignore-not-found"]);
+            throw;
+        }
+
+        await run.Kubectl.SetSpecAsync(restore, "confirm", confirmation);
+        await Progress.FollowAsync(run, restore, "confirmed", now =>
+            now.Status is { Phase: StoreRestoreStatus.Failed }
+                ? throw new PluginException($"restore failed: {now.Status.Message}")
+                : new(now.Status is { Ended: true }, now.Status?.Message, now.Status?.Conditions)
+        );
+    }
+
+    static async Task<string> ReviewAsync(Invocation run, StoreRestore restore)
+    {
+        var waited = Stopwatch.StartNew();
+        bool IsDecided(string? phase) =>
+            phase is not null && (phase != StoreRestoreStatus.Pending || waited.Elapsed >= PendingGrace);
+        var planned = await Progress.UntilAsync(run, restore, now =>
+            new(IsDecided(now.Status?.Phase), now.Status?.Message)
+        );
+        if (planned.Status?.Confirmation is not { } confirmation)
+            throw new PluginException($"cannot restore: {planned.Status?.Message}. Nothing was changed");
+        await run.ConfirmAsync(
+            $"This replaces the data of StoreCluster {restore.Namespace()}/{restore.Spec.Cluster}.",
+            $"Plan: {planned.Status.Message}"
+        );
+        return confirmation;
+    }
+
+    static StoreRestore Request(ParseResult parsed, StoreCluster cluster) =>
+        new()
+        {
+            Metadata = new() { GenerateName = $"{cluster.Name()}-restore-" },
+            Spec = new()
+            {
+                ClusterRef = new() { Name = cluster.Name() },
+                Time = parsed.GetValue(Time),
+                Revision = parsed.GetValue(Revision),
+                BackupRef = parsed.GetValue(Backup) is { } backup ? new() { Name = backup } : null,
+                ClusterId = parsed.GetValue(ClusterId),
+                Member = parsed.GetValue(Member),
+                SafetyBackup = parsed.GetRequiredValue(SafetyBackup),
+            },
+        };
+}

@@ -1,0 +1,69 @@
+namespace Operator.Cli;
+
+static class StatusCommand
+{
+    static readonly TimeSpan LeaseExpiry = TimeSpan.FromMinutes(1);
+
+    static readonly string[] Abnormal = [ConditionTypes.Stalled, ConditionTypes.Degraded, ConditionTypes.Reconciling];
+
+    public static async Task RunAsync(Invocation run)
+    {
+        var cluster = await run.ClusterAsync();
+        var status = cluster.Status ?? new StoreClusterStatus();
+        Terminal.Print(
+            $"{cluster.Name()}: {status.Phase ?? "Pending"}, {status.ReadyReplicas ?? 0} of {cluster.Spec.Replicas}"
+                + $" members ready{(status.Leader is { } leader ? $", leader {leader}" : "")}"
+        );
+        if (await StalenessAsync(run, cluster) is { } staleness)
+            Terminal.Print($"Warning: {staleness}");
+        foreach (var (label, message) in Problems(status).DistinctBy(problem => problem.Message))
+            Terminal.Print($"  {label}: {message}");
+        if (status.Endpoints is { } endpoints)
+            Terminal.Print($"Endpoints: {string.Join(' ', endpoints)}");
+        if (status.ClientSecretName is { } secret)
+            Terminal.Print($"Client certificate: Secret {secret}");
+        Terminal.PrintTable(
+            ["MEMBER", "ROLE", "STATE", "NODE", "VERSION"],
+            status.Members?.Select(one => new[] { one.Name, Role(status, one), $"{one.State}", one.Node, one.Version })
+        );
+        Terminal.PrintTable(
+            ["REMOVED", "TIME", "REASON", "MESSAGE"],
+            status.RemovedMembers?.Select(one =>
+                new[] { one.Name, Terminal.Time(one.Time), $"{one.Reason}", one.Message }
+            )
+        );
+    }
+
+    static string Role(StoreClusterStatus status, MemberStatus member) =>
+        member.Name == status.Leader ? "Leader" : member.Role ?? "Voter";
+
+    static IEnumerable<(string Label, string? Message)> Problems(StoreClusterStatus status) =>
+        [
+            .. from condition in status.Conditions ?? []
+            where condition.Status != (Abnormal.Contains(condition.Type) ? "False" : "True")
+            select ($"{condition.Type}={condition.Status} ({condition.Reason})", condition.Message),
+            .. from member in status.Members ?? []
+            where member.Message is not null
+            select ($"{member.Name} ({member.Reason})", member.Message),
+            .. (status.Blocked ?? []).Select(blocked => ($"Waiting ({blocked.Reason})", blocked.Message)),
+        ];
+
+    /// <summary>When the operator stops, the status stays as it is, but the Lease is no longer renewed.</summary>
+    static async Task<string?> StalenessAsync(Invocation run, StoreCluster cluster)
+    {
+        var trusted = run.Parsed.GetRequiredValue(ConnectionOptions.OperatorNamespace);
+        if (cluster.Status?.Operator?.Split('/') is [var home, var name] && home == trusted && ObjectName.IsValid(name))
+        {
+            // Not every user may read it.
+            var (lease, error) = await run.Kubectl.In(trusted).FindAsync<V1Lease>(name);
+            var renewed = lease?.Spec?.RenewTime?.ToUniversalTime();
+            if (error is null && !(DateTime.UtcNow - renewed < LeaseExpiry))
+                return $"the operator has not run since {Terminal.Time(renewed) ?? "its Lease was deleted"}, so this"
+                    + " status may be out of date";
+        }
+
+        return cluster.Status?.ObservedGeneration == cluster.Generation()
+            ? null
+            : "the operator has not reconciled the current spec yet; if this persists, check that it is running";
+    }
+}

@@ -1,0 +1,46 @@
+namespace Operator.Cli;
+
+/// <summary>One run of a command: its arguments, and kubectl with the user's connection flags.</summary>
+sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
+{
+    public static readonly Argument<string> Name = ObjectName.Argument("NAME", "Name of the StoreCluster");
+
+    public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask for confirmation" };
+
+    public ParseResult Parsed => parsed;
+
+    public CancellationToken Cancellation => cancellation;
+
+    public Kubectl Kubectl { get; } = new(ConnectionOptions.Of(parsed), cancellation);
+
+    public int ExitCode { get; set; }
+
+    public Task<StoreCluster> ClusterAsync() => Kubectl.GetAsync<StoreCluster>(parsed.GetRequiredValue(Name));
+
+    /// <summary>The cluster, provided that the operator would act on a request for it.</summary>
+    public async Task<StoreCluster> ActiveClusterAsync(bool allowSuspended = false) =>
+        await ClusterAsync() switch
+        {
+            { Spec.Paused: true } paused => throw new PluginException(
+                $"StoreCluster {paused.Name()} is paused; set spec.paused to false"
+            ),
+            { Spec.Suspend: true } suspended when !allowSuspended => throw new PluginException(
+                $"StoreCluster {suspended.Name()} is suspended; run kubectl storecluster resume {suspended.Name()}"
+            ),
+            var cluster => cluster,
+        };
+
+    /// <summary>Shows what will happen, and throws unless the user agrees.</summary>
+    public async Task ConfirmAsync(params string[] consequences)
+    {
+        Array.ForEach(consequences, Terminal.Note);
+        if (parsed.GetValue(Yes))
+            return;
+        if (Console.IsInputRedirected)
+            throw new PluginException("standard input is not a terminal; use --yes to confirm. Nothing was changed");
+        await Console.Error.WriteAsync("Continue? [y/N] ");
+        var reply = await Task.Run(Console.ReadLine, cancellation).WaitAsync(cancellation);
+        if (reply?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+            throw new PluginException("not confirmed. Nothing was changed");
+    }
+}

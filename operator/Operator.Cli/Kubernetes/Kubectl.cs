@@ -1,0 +1,125 @@
+using System.Diagnostics;
+using System.Reflection;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Operator.Cli;
+
+sealed record KubectlResult(bool Succeeded, string Output, string Error);
+
+/// <summary>The Kubernetes API, through kubectl. A client library would interpret kubeconfig files, credential
+/// plugins, proxies and impersonation differently, and could reach another cluster than kubectl does.</summary>
+sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellation)
+{
+    /// <summary>Keeps kubectl's errors off the terminal, for requests that are allowed to fail.</summary>
+    public bool Quiet { get; init; }
+
+    /// <summary>kubectl uses the last value of a flag.</summary>
+    public Kubectl In(string @namespace) => this with { Flags = [.. Flags, $"--namespace={@namespace}"] };
+
+    public async Task<T> GetAsync<T>(string name, string hint = "") =>
+        KubernetesJson.Deserialize<T>(await RunAsync(["get", Reference<T>(name), "--output=json"], hint: hint));
+
+    public async Task<List<T>> ListAsync<T>(string selector = "") =>
+        [.. (await ListJsonAsync(Resource<T>(), selector)).Select(Read<T>)];
+
+    public async Task<List<JsonNode>> ListJsonAsync(string resources, string selector = "") =>
+        Items(await RunAsync(["get", resources, $"--selector={selector}", "--output=json"]));
+
+    /// <returns>Neither an object nor an error if it does not exist.</returns>
+    public async Task<(T? Found, string? Error)> FindAsync<T>(string name)
+    {
+        string[] get = ["get", Reference<T>(name), "--ignore-not-found", "--output=json"];
+        var result = await (this with { Quiet = true }).TryAsync(get);
+        return (Items(result.Output).Select(Read<T>).FirstOrDefault(), result.Succeeded ? null : result.Error.Trim());
+    }
+
+    public async Task<T> CreateAsync<T>(T item) =>
+        KubernetesJson.Deserialize<T>(
+            await RunAsync(["create", "--filename=-", "--output=json"], KubernetesJson.Serialize(item))
+        );
+
+    /// <summary>The UID makes a patch fail if the object was replaced after the user confirmed.</summary>
+    /// <param name="value">Null removes the field.</param>
+    public Task SetSpecAsync<T>(T item, string field, JsonNode? value)
+        where T : IMetadata<V1ObjectMeta> =>
+        PatchAsync(item, new { metadata = new { uid = item.Uid() }, spec = new JsonObject { [field] = value } });
+
+    public Task AnnotateAsync(StoreCluster cluster, string key, string? value) =>
+        PatchAsync(
+            cluster,
+            new { metadata = new { uid = cluster.Uid(), annotations = new JsonObject { [key] = value } } }
+        );
+
+    Task<string> PatchAsync<T>(T item, object patch)
+        where T : IMetadata<V1ObjectMeta> =>
+        RunAsync(["patch", Reference<T>(item.Name()), "--type=merge", $"--patch={JsonSerializer.Serialize(patch)}"]);
+
+    /// <param name="hint">What to add to kubectl's own error.</param>
+    public async Task<string> RunAsync(string[] arguments, string? input = null, string hint = "") =>
+        await TryAsync(arguments, input) is { Succeeded: true } result
+            ? result.Output
+            : throw new PluginException(hint);
+
+    public async Task<KubectlResult> TryAsync(string[] arguments, string? input = null)
+    {
+        using var child = Start(arguments, redirectInput: input is not null);
+        var output = child.Process.StandardOutput.ReadToEndAsync(Cancellation);
+        var error = ReadErrorsAsync(child.Process);
+        if (input is not null)
+        {
+            await using var writer = child.Process.StandardInput;
+            await writer.WriteAsync(input);
+        }
+
+        await child.Process.WaitForExitAsync(Cancellation);
+        return new(child.Process.ExitCode == 0, await output, await error);
+    }
+
+    /// <summary>By default kubectl inherits standard input, which an interactive credential plugin needs.</summary>
+    public ChildProcess Start(string[] arguments, bool redirectInput = false) =>
+        new(
+            new ProcessStartInfo("kubectl", [.. Flags, .. arguments])
+            {
+                RedirectStandardInput = redirectInput,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            },
+            "see https://kubernetes.io/docs/tasks/tools/"
+        );
+
+    /// <summary>Relays the text as it arrives: it may be the prompt of a credential plugin.</summary>
+    public async Task<string> ReadErrorsAsync(Process process)
+    {
+        var (all, buffer) = (new StringBuilder(), new char[4096]);
+        while (await process.StandardError.ReadAsync(buffer, Cancellation) is var count and > 0)
+        {
+            all.Append(buffer, 0, count);
+            if (!Quiet)
+                await Console.Error.WriteAsync(Terminal.Escape(new string(buffer, 0, count)));
+        }
+
+        return all.ToString();
+    }
+
+    public static T Read<T>(JsonNode json) => KubernetesJson.Deserialize<T>(json.ToJsonString());
+
+    /// <summary>kubectl prints nothing, one object or a List.</summary>
+    public static List<JsonNode> Items(string output) =>
+        (output.Length == 0 ? null : JsonNode.Parse(output)) switch
+        {
+            null => [],
+            var list when list["items"] is JsonArray items => [.. items.OfType<JsonNode>()],
+            var single => [single],
+        };
+
+    public static string Reference<T>(string name) => $"{Resource<T>()}/{ObjectName.Checked(name)}";
+
+    /// <summary>With its group, so that no other API's resource of the same name is chosen.</summary>
+    public static string Resource<T>() =>
+        typeof(T).GetCustomAttribute<ResourceAttribute>() is { } own ? $"{own.Plural}.{own.Group}"
+        : typeof(T).GetCustomAttribute<KubernetesEntityAttribute>() is { Group.Length: > 0 } grouped
+            ? $"{grouped.PluralName}.{grouped.Group}"
+        : typeof(T).GetCustomAttribute<KubernetesEntityAttribute>()!.PluralName;
+}

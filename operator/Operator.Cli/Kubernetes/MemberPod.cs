@@ -1,0 +1,25 @@
+namespace Operator.Cli;
+
+/// <summary>A pod that belongs to a StatefulSet of the StoreCluster. Labels alone prove nothing: a pod that merely
+/// carries them must not receive credentials or end up in a report.</summary>
+sealed record MemberPod(MemberName Member, V1Pod Pod)
+{
+    public bool Ready => Pod.Metadata.DeletionTimestamp is null && Conditions.Find(Pod, "Ready")?.Status == "True";
+
+    public static string Selector(StoreCluster cluster) => $"{Labels.Cluster}={cluster.Name()}";
+
+    public static async Task<List<MemberPod>> ListAsync(Kubectl kubectl, StoreCluster cluster)
+    {
+        var items = await kubectl.ListJsonAsync("statefulsets.apps,pods", Selector(cluster));
+        var byKind = items.ToLookup(item => (string?)item["kind"]);
+        return
+        [
+            .. from set in byKind[V1StatefulSet.KubeKind].Select(Kubectl.Read<V1StatefulSet>)
+            where set.GetController()?.Uid == cluster.Uid()
+            let member = MemberName.Parse(cluster.Name(), set.Name())
+            from pod in byKind[V1Pod.KubeKind].Select(Kubectl.Read<V1Pod>)
+            where pod.Name() == member?.Pod && pod.GetController()?.Uid == set.Uid()
+            select new MemberPod(member!.Value, pod),
+        ];
+    }
+}

@@ -1,0 +1,66 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Store.Trust;
+
+namespace Operator.Cli;
+
+/// <summary>The cluster's client certificate and CAs, and the name that the member must prove.</summary>
+sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStreamCertificateContext certificate)
+{
+    /// <returns>Null if clients use plaintext.</returns>
+    public static async Task<ClientTls?> LoadAsync(Kubectl kubectl, StoreCluster cluster, MemberName member)
+    {
+        if (cluster.Status?.Endpoints is [var endpoint, ..] && endpoint.StartsWith("http:", StringComparison.Ordinal))
+            return null;
+        // Not status.clientSecretName, which could be made to name any Secret.
+        var name = cluster.Spec.Issuer(TlsSide.Client)?.Provided is { } provided
+            ? (provided.Operator ?? provided.Member).Name
+            : CertificateNames.Applications(cluster.Name());
+        var secret = await kubectl.GetAsync<V1Secret>(name, $"the client certificate in Secret {name} is required");
+        try
+        {
+            var (trusted, chain) = (new X509Certificate2Collection(), new X509Certificate2Collection());
+            trusted.ImportFromPem(Entry(secret, CertificateSecret.AuthorityEntry));
+            var pem = Entry(secret, CertificateSecret.CertificateEntry);
+            chain.ImportFromPem(pem);
+            var own = X509Certificate2.CreateFromPem(pem, Entry(secret, CertificateSecret.KeyEntry));
+            var context = SslStreamCertificateContext.Create(own, chain, offline: true);
+            return new(member.Host(cluster.Namespace()), trusted, context);
+        }
+        catch (Exception error) when (error is CryptographicException or ArgumentException)
+        {
+            throw new PluginException($"Secret {name} does not contain a valid certificate: {error.Message}");
+        }
+    }
+
+    public static string Entry(V1Secret secret, string key) =>
+        secret.Data is { } data && data.TryGetValue(key, out var value)
+            ? Encoding.UTF8.GetString(value)
+            : throw new PluginException($"Secret {secret.Name()} has no key {key}");
+
+    public async Task<Stream> AuthenticateAsync(Stream inner, SslApplicationProtocol protocol, CancellationToken token)
+    {
+        var stream = new SslStream(inner);
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = host,
+            ApplicationProtocols = [protocol],
+            ClientCertificateContext = certificate,
+            CertificateChainPolicy = TrustedChain.Policy(trusted, TrustedChain.ForServers),
+            RemoteCertificateValidationCallback = (_, _, chain, errors) => Verify(chain, errors),
+        };
+        await stream.AuthenticateAsClientAsync(options, token);
+        return stream;
+    }
+
+    bool Verify(X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (chain is null || (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) != SslPolicyErrors.None)
+            throw new AuthenticationException($"its certificate is not valid for {host}");
+        var verdict = TrustedChain.Judge(chain, trusted);
+        return verdict.IsTrusted ? true : throw new AuthenticationException($"untrusted certificate: {verdict.Reason}");
+    }
+}

@@ -1,0 +1,113 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+
+namespace Operator.Cli;
+
+/// <summary>Serves a member's console on loopback, so that the browser needs no certificate.</summary>
+/// <remarks>Requests carry the cluster's client certificate, so only one browser may send them:
+/// 1. the link has a single-use token, because other local users can read it in the browser's command line;
+/// 2. the token is exchanged for a SameSite cookie, which every later request needs;
+/// 3. SameSite ignores ports, so requests from other local pages are rejected by their Origin or Sec-Fetch-Site;
+/// 4. the listener accepts only its own address as Host, which defeats DNS rebinding.</remarks>
+sealed class ConsoleProxy : IDisposable
+{
+    static readonly string[] RequestHeaders = ["Authorization", "Sec-Fetch-Site"];
+    static readonly string[] ResponseHeaders = ["Content-Security-Policy", "X-Content-Type-Options", "Referrer-Policy"];
+
+    readonly HttpListener listener = new();
+    readonly HttpClient member;
+    readonly string origin;
+    readonly string cookie;
+    string? token = RandomNumberGenerator.GetHexString(32);
+
+    public ConsoleProxy(Func<CancellationToken, Task<Stream>> connect)
+    {
+        var port = FreePort();
+        (origin, cookie) = ($"http://127.0.0.1:{port}", $"console-{port}={RandomNumberGenerator.GetHexString(32)}");
+        Link = $"{origin}/console/?token={token}";
+        var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+        };
+        handler.ConnectCallback = async (_, cancellation) => await connect(cancellation);
+        member = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        listener.Prefixes.Add($"{origin}/");
+        listener.Start();
+    }
+
+    public string Link { get; }
+
+    public async Task ServeAsync(CancellationToken cancellation)
+    {
+        while (true)
+            _ = RespondAsync(await listener.GetContextAsync().WaitAsync(cancellation), cancellation);
+    }
+
+    async Task RespondAsync(HttpListenerContext http, CancellationToken cancellation)
+    {
+        var request = http.Request;
+        using var response = http.Response;
+        var isOwnPage =
+            request.Headers["Sec-Fetch-Site"] is null or "none" or "same-origin"
+            && (request.Headers["Origin"] ?? origin) == origin;
+        if (token is not null && request.QueryString["token"] == token)
+        {
+            token = null;
+            response.AddHeader("Set-Cookie", $"{cookie}; Path=/; HttpOnly; SameSite=Strict");
+            response.Redirect("/console/");
+        }
+        else if (isOwnPage && request.Headers["Cookie"]?.Split("; ").Contains(cookie) == true)
+            await ForwardAsync(request, response, cancellation);
+        else
+        {
+            response.StatusCode = (int)HttpStatusCode.Forbidden;
+            response.Close("Run kubectl storecluster console again for a new link.\n"u8.ToArray(), willBlock: false);
+        }
+    }
+
+    async Task ForwardAsync(HttpListenerRequest request, HttpListenerResponse response, CancellationToken cancellation)
+    {
+        using var forwarded = new HttpRequestMessage(new(request.HttpMethod), origin + request.Url!.PathAndQuery);
+        forwarded.Content = request.HasEntityBody ? new StreamContent(request.InputStream) : null;
+        foreach (var name in RequestHeaders.Where(name => request.Headers[name] is not null))
+            forwarded.Headers.TryAddWithoutValidation(name, request.Headers[name]);
+        try
+        {
+            using var reply = await member.SendAsync(forwarded, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            response.StatusCode = (int)reply.StatusCode;
+            response.ContentType = reply.Content.Headers.ContentType?.ToString();
+            foreach (
+                var (name, values) in reply.Headers.IntersectBy(
+                    ResponseHeaders,
+                    header => header.Key,
+                    StringComparer.OrdinalIgnoreCase
+                )
+            )
+                response.AddHeader(name, string.Join(", ", values));
+            await using var body = await reply.Content.ReadAsStreamAsync(cancellation);
+            await body.CopyToAsync(response.OutputStream, cancellation);
+        }
+        catch (HttpRequestException error)
+        {
+            Terminal.Note($"warning: {error.Message}");
+            response.StatusCode = (int)HttpStatusCode.BadGateway;
+        }
+    }
+
+    /// <summary>HttpListener cannot choose a port itself.</summary>
+    static int FreePort()
+    {
+        using var probe = new TcpListener(IPAddress.Loopback, 0);
+        probe.Start();
+        return ((IPEndPoint)probe.LocalEndpoint).Port;
+    }
+
+    public void Dispose()
+    {
+        listener.Close();
+        member.Dispose();
+    }
+}

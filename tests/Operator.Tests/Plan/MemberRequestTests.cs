@@ -1,0 +1,118 @@
+using System.Text.Json.Nodes;
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>The annotations that request a member's replacement and a leader transfer.</summary>
+public sealed class MemberRequestTests : IDisposable
+{
+    readonly Simulation simulation = new();
+
+    StoreClusterStatus Status => simulation.Cluster("orders").Status!;
+
+    IEnumerable<string> Members => Status.Members!.Select(member => member.Name);
+
+    public void Dispose() => simulation.Dispose();
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_ready_member_is_replaced_once_and_only_after_its_successor_is_ready(int replicas)
+    {
+        Bootstrap(Scenario.Spec(replicas));
+        var leader = Status.Leader!;
+        Annotate(Annotations.ReplaceMember, leader);
+        RunUntil(() =>
+        {
+            Assert.True(Status.ReadyReplicas >= replicas, simulation.Describe("orders"));
+            return !Members.Contains(leader);
+        });
+        simulation.RunUntilSettled("orders");
+        simulation.Run(TimeSpan.FromMinutes(2));
+        Assert.Equal(Enumerable.Range(1, replicas + 1).Select(number => $"orders-{number}").Except([leader]), Members);
+        Assert.Equal(Reason.ReplacedOnRequest, Assert.Single(Status.RemovedMembers!).Reason);
+        simulation.RequireNoHarm();
+    }
+
+    [Fact]
+    public void A_member_that_is_down_is_removed_first_even_with_manual_healing()
+    {
+        Bootstrap(Scenario.Spec(3) with { Healing = new HealingSpec { Mode = HealingSpec.Manual } });
+        simulation.Kubernetes.Crashing.Add("orders-2-0");
+        RunUntil(() => Status.ReadyReplicas == 2);
+        Annotate(Annotations.ReplaceMember, "orders-2");
+        simulation.RunUntilSettled("orders");
+        Assert.Equal(["orders-1", "orders-3", "orders-4"], Members);
+        simulation.RequireNoHarm();
+    }
+
+    [Fact]
+    public void A_member_makes_room_for_a_successor_without_a_node_and_its_volume_outlasts_that()
+    {
+        Bootstrap(Scenario.Spec(3));
+        simulation.Kubernetes.Closed.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
+        Annotate(Annotations.ReplaceMember, "orders-2");
+        RunUntil(() => !Members.Contains("orders-2"));
+        simulation.Run(TimeSpan.FromMinutes(3));
+        Assert.NotNull(simulation.Table.Get("persistentvolumeclaims", Simulation.Key("data-orders-2-0")));
+        simulation.Kubernetes.Closed.Clear();
+        simulation.RunUntilSettled("orders");
+        Assert.Equal(["orders-1", "orders-3", "orders-4"], Members);
+        simulation.RequireNoHarm();
+    }
+
+    [Fact]
+    public void The_only_member_stays_while_its_successor_has_no_node_and_the_request_can_be_withdrawn()
+    {
+        Bootstrap(Scenario.Spec(1));
+        simulation.Kubernetes.Closed.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
+        Annotate(Annotations.ReplaceMember, "orders-1");
+        RunUntil(() => Status.Blocked?.Any(blocked => blocked.Reason == Reason.QuorumAtRisk) == true);
+        Annotate(Annotations.ReplaceMember, "");
+        simulation.RunUntilSettled("orders");
+        Assert.Equal(["orders-1"], Members);
+        simulation.RequireNoHarm();
+    }
+
+    [Fact]
+    public void A_ready_member_stays_while_another_one_is_down()
+    {
+        Bootstrap(Scenario.Spec(3));
+        simulation.Kubernetes.Crashing.Add("orders-3-0");
+        RunUntil(() => Status.ReadyReplicas == 2);
+        Annotate(Annotations.ReplaceMember, "orders-2");
+        simulation.Run(TimeSpan.FromMinutes(3));
+        Assert.Equal(["orders-1", "orders-2", "orders-3"], Members);
+        simulation.RequireNoHarm();
+    }
+
+    [Fact]
+    public void Leadership_is_transferred_only_in_the_term_that_the_request_names()
+    {
+        Bootstrap(Scenario.Spec(3));
+        var (first, term) = (Status.Leader!, Status.Term!.Value);
+        var second = Members.First(member => member != first);
+        Annotate(Annotations.TransferLeader, LeaderTransfer.Request(second, term));
+        RunUntil(() => Status.Leader == second);
+        Annotate(Annotations.TransferLeader, LeaderTransfer.Request(first, term));
+        simulation.Run(TimeSpan.FromMinutes(1));
+        Assert.Equal(second, Status.Leader);
+    }
+
+    void Bootstrap(StoreClusterSpec spec)
+    {
+        simulation.Apply("orders", spec);
+        simulation.RunUntilSettled("orders");
+    }
+
+    void RunUntil(Func<bool> reached) =>
+        simulation.RunUntil(reached, TimeSpan.FromMinutes(5), () => simulation.Describe("orders"));
+
+    void Annotate(string key, string value)
+    {
+        var cluster = (JsonObject)simulation.Table.Get("storeclusters", Simulation.Key("orders"))!.DeepClone();
+        cluster["metadata"]!["annotations"] = new JsonObject { [key] = value };
+        simulation.Table.Put("storeclusters", cluster);
+    }
+}

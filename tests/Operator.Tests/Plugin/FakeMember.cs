@@ -1,0 +1,52 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.Logging;
+
+namespace Operator.Tests;
+
+/// <summary>A client port on loopback that responds with the request's path and client certificate.</summary>
+sealed class FakeMember(WebApplication server) : IAsyncDisposable
+{
+    public int Port => new Uri(server.Urls.Single()).Port;
+
+    /// <param name="certificate">Null for plaintext HTTP/2.</param>
+    public static async Task<FakeMember> StartAsync((string Pem, string KeyPem)? certificate)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            kestrel.AllowAlternateSchemes = true;
+            kestrel.Listen(IPAddress.Loopback, 0, port =>
+            {
+                if (certificate is var (pem, key))
+                    port.UseHttps(
+                        new HttpsConnectionAdapterOptions
+                        {
+                            ServerCertificate = X509Certificate2.CreateFromPem(pem, key),
+                            ClientCertificateMode = ClientCertificateMode.RequireCertificate,
+                            ClientCertificateValidation = (_, _, _) => true,
+                        }
+                    );
+                else
+                    port.Protocols = HttpProtocols.Http2;
+            });
+        });
+        var server = builder.Build();
+        server.Run(http =>
+            http.Response.WriteAsync(
+                $"{http.Request.Path} {http.Connection.ClientCertificate?.Subject}",
+                http.RequestAborted
+            )
+        );
+        await server.StartAsync();
+        return new(server);
+    }
+
+    public ValueTask DisposeAsync() => server.DisposeAsync();
+}

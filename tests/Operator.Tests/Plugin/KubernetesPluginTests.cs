@@ -1,0 +1,535 @@
+using System.Diagnostics;
+using System.Formats.Tar;
+using System.IO.Compression;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using k8s;
+using k8s.Models;
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>The plugin against a real API server. The tests write the status in place of the operator.</summary>
+[Collection<ControlPlaneTests>]
+public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
+{
+    const string Group = "storecluster.io",
+        Version = "v1beta1";
+
+    /// <summary>Prints what the member responds, then its own input, arguments and user.</summary>
+    const string Etcdctl = """
+        socket=${ETCDCTL_ENDPOINTS#unix://}
+        curl -sS --http2-prior-knowledge --unix-socket "$socket" http://localhost/range
+        echo "|$(cat)|$*|$ETCDCTL_USER|$(ls -ld "${socket%/*}" | cut -c1-10)"
+        exit 7
+        """;
+
+    readonly string name = $"p{Guid.NewGuid():n}"[..9];
+    readonly ForeignAuthority ca = ForeignAuthority.Root(DateTime.UtcNow);
+
+    /// <summary>A namespace for each test: other classes run an operator in the fixture's.</summary>
+    string Namespace => $"{plane.Namespace}-{name}";
+
+    PluginSandbox plugin = null!;
+
+    static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        plane.Require();
+        await plane.Client.CoreV1.CreateNamespaceAsync(
+            new() { Metadata = new() { Name = Namespace } },
+            cancellationToken: Stop
+        );
+        plugin = new PluginSandbox(Namespace);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (plugin is null)
+            return;
+        plugin.Dispose();
+        await plane.Client.CoreV1.DeleteNamespaceAsync(Namespace);
+    }
+
+    [Fact]
+    public async Task Check_uses_the_API_server_and_executes_nothing_in_a_pod_with_the_operators_label()
+    {
+        await CreatePodAsync("store-operator", new() { ["app.kubernetes.io/name"] = "store-operator" });
+        static string Manifest(string name, string spec) =>
+            $"---\napiVersion: {Group}/{Version}\nkind: StoreCluster\nmetadata: {{name: {name}}}\nspec: {spec}\n";
+        Assert.Equal(
+            new(0, "StoreCluster good: ok\n", ""),
+            await plugin.RunAsync("check -f -", Manifest("good", "{}"))
+        );
+        var typo = await plugin.RunAsync("check -f -", Manifest("typo", "{replica: 3}"));
+        Assert.Contains("spec.replica", typo.Error, StringComparison.Ordinal);
+        const string Window = "{schedule: '0 3 * * *', timeZone: Mars/Olympus, durationSeconds: 3600}";
+        var zone = await plugin.RunAsync("check -f -", Manifest("zone", $"{{update: {{windows: [{Window}]}}}}"));
+        Assert.Contains("StoreCluster zone: spec.update.windows[0].timeZone", zone.Output, StringComparison.Ordinal);
+        Assert.Equal((1, 1), (typo.ExitCode, zone.ExitCode));
+        Assert.DoesNotContain("exec", plugin.Calls, StringComparison.Ordinal);
+        Assert.Empty(await ListAsync("storeclusters"));
+    }
+
+    [Theory]
+    [InlineData("suspend orders --contxt staging", "unknown argument --contxt")]
+    [InlineData("suspend orders payments", "unknown argument payments")]
+    [InlineData("suspend --all", "not a valid name")]
+    [InlineData("report ../orders", "not a valid name")]
+    [InlineData("restart orders --timeout soon", "such as 90s")]
+    public async Task A_command_line_with_a_mistake_sends_no_request(string arguments, string error)
+    {
+        var result = await plugin.RunAsync(arguments);
+        Assert.Equal((2, "", ""), (result.ExitCode, result.Output, plugin.Calls));
+        Assert.Contains(error, result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Connection_flags_reach_kubectl()
+    {
+        await CreateClusterAsync();
+        var result = await plugin.RunAsync("--as intruder resume orders --as-group=a --as-group b");
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains("User \"intruder\" cannot get", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"--namespace={Namespace} --as=intruder --as-group=a --as-group=b get",
+            plugin.Calls,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Status_escapes_messages_and_reads_a_Lease_only_in_the_operators_namespace()
+    {
+        await CreateClusterAsync();
+        var degraded = Condition("Degraded", "True", "\u001b]52;c;AAAA\u0007\nforged");
+        await SetStatusAsync(
+            new { @operator = "kube-system/kube-controller-manager", conditions = new[] { degraded } }
+        );
+        var status = await plugin.RunAsync("status orders");
+        Assert.Contains(
+            @"Degraded=True (Test): \u001b]52;c;AAAA\u0007 forged",
+            status.Output,
+            StringComparison.Ordinal
+        );
+        Assert.Matches(@"orders-1 +Leader +Ready", status.Output);
+        Assert.DoesNotContain("kube-system", plugin.Calls, StringComparison.Ordinal);
+
+        await SetStatusAsync(new { @operator = "store-system/gone" });
+        Assert.Contains(
+            "the operator has not run since",
+            (await plugin.RunAsync("status orders")).Output,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Destructive_commands_change_nothing_without_a_terminal_or_yes()
+    {
+        var before = (await CreateClusterAsync()).ResourceVersion();
+        foreach (var command in new[] { "suspend orders", "replace-member orders orders-2" })
+        {
+            var result = await plugin.RunAsync(command, "yes\n");
+            Assert.Equal(1, result.ExitCode);
+            Assert.Contains("use --yes to confirm", result.Error, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(before, (await ReadAsync()).ResourceVersion());
+    }
+
+    [Fact]
+    public async Task Suspend_waits_for_the_status_of_the_new_spec_and_resume_releases_the_field()
+    {
+        await CreateClusterAsync();
+        var late = await plugin.RunAsync("suspend orders --yes --timeout 0s");
+        Assert.Equal((1, true), (late.ExitCode, (await ReadAsync()).Spec.Suspend));
+        Assert.Contains("timed out", late.Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await plugin.RunAsync("resume orders --wait=false")).ExitCode);
+        var resumed = await ReadAsync();
+        Assert.False(resumed.Spec.Suspend);
+        Assert.DoesNotContain(
+            "suspend",
+            KubernetesJson.Serialize(
+                resumed.Metadata.ManagedFields.Where(entry =>
+                    entry.Manager.StartsWith("kubectl", StringComparison.Ordinal)
+                )
+            ),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Replace_member_waits_until_the_member_is_gone_and_fails_when_the_cluster_stalls()
+    {
+        await CreateClusterAsync();
+        var replacing = plugin.RunAsync("replace-member orders orders-2 --yes");
+        await UntilAnnotatedAsync(Annotations.ReplaceMember, "orders-2");
+        await SetStatusAsync(new { members = Members(1, 3, 4) });
+        Assert.EndsWith("Members: orders-1, orders-3, orders-4\n", (await replacing).Output, StringComparison.Ordinal);
+
+        await SetStatusAsync(new { conditions = new[] { Condition("Stalled", "True", "no node fits") } });
+        var stalled = await plugin.RunAsync("replace-member orders orders-3 --yes");
+        Assert.Equal(1, stalled.ExitCode);
+        Assert.Contains("is stalled: no node fits", stalled.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Transfer_leader_chooses_a_follower_and_names_the_current_term()
+    {
+        await CreateClusterAsync();
+        var transfer = plugin.RunAsync("transfer-leader orders");
+        await UntilAnnotatedAsync(Annotations.TransferLeader, "orders-2@5");
+        await SetStatusAsync(new { leader = "orders-2", term = 6 });
+        Assert.EndsWith("orders-2 is the leader.\n", (await transfer).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Succeeded", 0, "Backed up revision 42")]
+    [InlineData("Failed", 1, "backup failed: the bucket is full")]
+    public async Task Backup_creates_a_StoreBackup_and_reports_its_outcome(string phase, int exitCode, string outcome)
+    {
+        await CreateClusterAsync(
+            """{"backup": {"target": {"s3": {"bucket": "backups"}}, "encryptionKeySecretRef": {"name": "key"}}}"""
+        );
+        var backup = plugin.RunAsync("backup orders");
+        var created = await UntilCreatedAsync("storebackups");
+        await SetStatusAsync(
+            new
+            {
+                phase,
+                revision = 42,
+                message = "the bucket is full",
+            },
+            "storebackups",
+            created
+        );
+        var result = await backup;
+        Assert.Equal(exitCode, result.ExitCode);
+        Assert.Contains(outcome, result.Output + result.Error, StringComparison.Ordinal);
+        Assert.Matches($"{created} +{phase}", (await plugin.RunAsync("backups orders")).Output);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Restore_confirms_with_the_status_field_and_withdraws_an_unconfirmed_request(bool yes)
+    {
+        await CreateClusterAsync();
+        var restore = plugin.RunAsync($"restore orders --revision 7 --wait=false --yes={yes}");
+        var plan = new
+        {
+            phase = "AwaitingConfirmation",
+            confirmation = "orders@epoch=3",
+            message = "set spec.confirm to other@epoch=9",
+        };
+        await SetStatusAsync(plan, "storerestores", await UntilCreatedAsync("storerestores"));
+        Assert.Equal(yes ? 0 : 1, (await restore).ExitCode);
+        Assert.Equal(
+            yes ? ["7 orders@epoch=3"] : [],
+            (await ListAsync("storerestores")).Select(item =>
+                $"{item!["spec"]!["revision"]} {item["spec"]!["confirm"]}"
+            )
+        );
+    }
+
+    [Fact]
+    public async Task A_report_has_no_secret_values_and_no_logs_of_pods_that_only_carry_labels()
+    {
+        var cluster = await CreateClusterAsync(
+            """
+            {"podTemplate": {"spec": {"containers": [
+                {"name": "store", "env": [{"name": "PASSWORD", "value": "hunter2 \"and\" more"}]},
+                {"name": "side", "image": "side", "args": ["hunter2"]}
+            ]}}}
+            """
+        );
+        await CreateMemberAsync(cluster);
+        await CreatePodAsync("orders-2-0", Labels.OfCluster("orders"));
+        await CreatePodAsync("impostor", new() { ["app.kubernetes.io/name"] = "store-operator" });
+        await SetStatusAsync(
+            new
+            {
+                @operator = $"{Namespace}/impostor",
+                conditions = new[]
+                {
+                    Condition("Ready", "False", "https://u:hunter2@files.example/etcd.db?signature=hunter2"),
+                },
+            }
+        );
+        var files = await ExtractAsync(plugin.At((await plugin.RunAsync("report orders")).Output.Trim()));
+        Assert.All(files.Values, text => Assert.DoesNotContain("hunter2", text, StringComparison.Ordinal));
+        Assert.Equal(
+            "PASSWORD",
+            (string?)
+                JsonNode.Parse(files["storecluster.json"])![0]!["spec"]!["podTemplate"]!["spec"]!["containers"]![0]![
+                    "env"
+                ]![0]!["name"]
+        );
+        Assert.Contains("StatefulSet", files["objects.json"], StringComparison.Ordinal);
+        Assert.Equal("[]", files["backups.json"]);
+        Assert.Equal((true, false), (files.ContainsKey("orders-1-0.log"), files.ContainsKey("orders-2-0.log")));
+        Assert.Contains("--namespace=store-system logs --selector", plugin.Calls, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("https", "CN=corporate")]
+    [InlineData("http", "")]
+    public async Task Etcdctl_gets_the_clusters_credentials_and_passes_input_and_exit_code_through(
+        string scheme,
+        string certificate
+    )
+    {
+        await using var member = await ServeAsync(scheme, ca);
+        var result = await plugin.RunAsync("etcdctl orders -- lock @key -n -- true", "input");
+        Assert.Equal(new(7, $"/range {certificate}|input|lock @key -n -- true|root:hunter2|drwx------\n", ""), result);
+        Assert.DoesNotContain("hunter2", plugin.Calls, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetDirectories(plugin.At("tmp")));
+    }
+
+    [Fact]
+    public async Task Etcdctl_is_stopped_and_its_directory_removed_on_a_signal()
+    {
+        await using var member = await ServeAsync("https", ca);
+        plugin.Install("etcdctl", "echo started; exec sleep 600");
+        var running = plugin.Start("etcdctl orders -- watch key");
+        Assert.Equal("started", await running.StandardOutput.ReadLineAsync(Stop));
+        Assert.Single(Directory.GetDirectories(plugin.At("tmp")));
+        await Process.Start("kill", ["-TERM", $"{running.Id}"]).WaitForExitAsync(Stop);
+        Assert.NotEqual(0, (await PluginSandbox.FinishAsync(running)).ExitCode);
+        Assert.Empty(Directory.GetDirectories(plugin.At("tmp")));
+    }
+
+    [Fact]
+    public async Task Neither_a_pod_with_a_members_labels_nor_a_server_of_another_CA_receives_credentials()
+    {
+        await using var member = await ServeAsync("https", ForeignAuthority.Root(DateTime.UtcNow));
+        await CreatePodAsync("orders-2-0", Labels.OfCluster("orders"));
+        var impostor = await plugin.RunAsync("etcdctl orders --member orders-2 -- get key");
+        Assert.Contains("has no pod of member orders-2", impostor.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("port-forward", plugin.Calls, StringComparison.Ordinal);
+        var untrusted = await plugin.RunAsync("etcdctl orders -- get key");
+        Assert.Equal((1, ""), (untrusted.ExitCode, untrusted.Output));
+        Assert.Contains("untrusted certificate", untrusted.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_console_needs_no_certificate_in_the_browser()
+    {
+        await using var member = await ServeAsync("https", ca);
+        plugin.Install("xdg-open", "");
+        using var console = plugin.Start("console orders");
+        try
+        {
+            using var browser = new HttpClient();
+            Assert.Equal(
+                "/console/ CN=corporate",
+                await browser.GetStringAsync(await console.StandardOutput.ReadLineAsync(Stop), Stop)
+            );
+        }
+        finally
+        {
+            console.Kill(entireProcessTree: true);
+        }
+    }
+
+    [Fact]
+    public async Task Kubectl_completes_commands_clusters_and_valid_member_names()
+    {
+        await CreateClusterAsync();
+        await SetStatusAsync(new { members = Members(1).Append(new { name = "$(reboot)", state = "Ready" }) });
+        Assert.Equal(0, (await plugin.RunAsync("completion")).ExitCode);
+        async Task<string> CompleteAsync(string words) =>
+            (await PluginSandbox.FinishAsync(plugin.StartShell($"kubectl __complete storecluster {words}"))).Output;
+        Assert.Equal("restart\nrestore\n:4\n", await CompleteAsync("rest"));
+        Assert.Equal("orders\n:4\n", await CompleteAsync($"status -n {Namespace} ''"));
+        Assert.Equal("orders-1\n:4\n", await CompleteAsync($"replace-member orders -n {Namespace} ''"));
+    }
+
+    /// <summary>A cluster with authentication whose one member is a local server with a certificate from the
+    /// issuer.</summary>
+    async Task<FakeMember> ServeAsync(string scheme, ForeignAuthority issuer)
+    {
+        await CreateMemberAsync(await CreateClusterAsync("""{"auth": {"rootSecretRef": {"name": "root"}}}"""));
+        await SetStatusAsync(new { endpoints = new[] { $"{scheme}://orders:2379" }, clientSecretName = "root" });
+        var root = new V1Secret
+        {
+            Metadata = new() { Name = "root" },
+            StringData = new Dictionary<string, string> { ["password"] = "hunter2" },
+        };
+        var now = DateTime.UtcNow;
+        foreach (var secret in new[] { root, ca.Secret("orders-client-tls", now) })
+            await plane.Client.CoreV1.CreateNamespacedSecretAsync(secret, Namespace, cancellationToken: Stop);
+        var certificate = issuer.Sign([new MemberName("orders", 1).Host(Namespace)], now.AddHours(-1), now.AddDays(1));
+        var member = await FakeMember.StartAsync(scheme == "https" ? certificate : null);
+        plugin.ForwardTo(member.Port);
+        plugin.Install("etcdctl", Etcdctl);
+        return member;
+    }
+
+    async Task<StoreCluster> CreateClusterAsync(string spec = "{}")
+    {
+        var metadata = new { name = "orders", annotations = new { original = $$"""{"spec": {{spec}} }""" } };
+        var cluster = new
+        {
+            apiVersion = $"{Group}/{Version}",
+            kind = "StoreCluster",
+            metadata,
+            spec = JsonNode.Parse(spec),
+        };
+        await plane.Client.CustomObjects.CreateNamespacedCustomObjectAsync(
+            JsonSerializer.SerializeToElement(cluster),
+            Group,
+            Version,
+            Namespace,
+            "storeclusters",
+            cancellationToken: Stop
+        );
+        var conditions = new[] { Condition("Ready", "True", "3 of 3 members are ready") };
+        await SetStatusAsync(
+            new
+            {
+                observedGeneration = 1,
+                leader = "orders-1",
+                term = 5,
+                members = Members(1, 2, 3),
+                conditions,
+            }
+        );
+        return await ReadAsync();
+    }
+
+    static IEnumerable<object> Members(params int[] numbers) =>
+        numbers.Select(number => new { name = $"orders-{number}", state = "Ready" });
+
+    static object Condition(string type, string status, string message) =>
+        new
+        {
+            type,
+            status,
+            message,
+            reason = "Test",
+            observedGeneration = 1,
+            lastTransitionTime = "2026-01-01T00:00:00Z",
+        };
+
+    async Task CreateMemberAsync(StoreCluster cluster)
+    {
+        var labels = Labels.OfCluster("orders");
+        var set = new V1StatefulSet
+        {
+            Metadata = new()
+            {
+                Name = "orders-1",
+                Labels = labels,
+                OwnerReferences = [Labels.Owner(cluster)],
+            },
+            Spec = new()
+            {
+                Selector = new() { MatchLabels = labels },
+                Template = new()
+                {
+                    Metadata = new() { Labels = labels },
+                    Spec = Pod,
+                },
+            },
+        };
+        await plane.Client.AppsV1.CreateNamespacedStatefulSetAsync(set, Namespace, cancellationToken: Stop);
+        await MarkReadyAsync("orders-1-0");
+    }
+
+    static V1PodSpec Pod => new() { Containers = [new() { Name = "store", Image = "store" }] };
+
+    async Task CreatePodAsync(string pod, Dictionary<string, string> labels)
+    {
+        var item = new V1Pod
+        {
+            Metadata = new()
+            {
+                Name = pod,
+                NamespaceProperty = Namespace,
+                Labels = labels,
+            },
+            Spec = Pod,
+        };
+        // Admission rejects pods until the namespace has its default ServiceAccount.
+        await ControlPlane.UntilAsync($"pod {pod} is created", async () =>
+            (await plane.Api.CreateAsync(item, Stop)).Error is null
+        );
+        await MarkReadyAsync(pod);
+    }
+
+    async Task MarkReadyAsync(string pod)
+    {
+        await ControlPlane.UntilAsync($"pod {pod} exists", async () =>
+            (await plane.Api.GetAsync<V1Pod>(new(Namespace, pod), Stop)).Value is not null
+        );
+        var ready = new { phase = "Running", conditions = new[] { new { type = "Ready", status = "True" } } };
+        await plane.Client.CoreV1.PatchNamespacedPodStatusAsync(
+            StatusPatch(ready),
+            pod,
+            Namespace,
+            cancellationToken: Stop
+        );
+    }
+
+    static V1Patch StatusPatch(object status) =>
+        new(JsonSerializer.Serialize(new { status }), V1Patch.PatchType.MergePatch);
+
+    Task<object> SetStatusAsync(object status, string plural = "storeclusters", string item = "orders") =>
+        plane.Client.CustomObjects.PatchNamespacedCustomObjectStatusAsync(
+            StatusPatch(status),
+            Group,
+            Version,
+            Namespace,
+            plural,
+            item,
+            cancellationToken: Stop
+        );
+
+    async Task<JsonArray> ListAsync(string plural)
+    {
+        var list = await plane.Client.CustomObjects.ListNamespacedCustomObjectAsync(
+            Group,
+            Version,
+            Namespace,
+            plural,
+            cancellationToken: Stop
+        );
+        return JsonNode.Parse($"{list}")!["items"]!.AsArray();
+    }
+
+    async Task<StoreCluster> ReadAsync() =>
+        KubernetesJson.Deserialize<StoreCluster>((await ListAsync("storeclusters"))[0]!.ToJsonString());
+
+    Task UntilAnnotatedAsync(string key, string value) =>
+        ControlPlane.UntilAsync(
+            $"{key} is {value}",
+            async () => (await ReadAsync()).GetAnnotation(key) == value,
+            seconds: 60
+        );
+
+    async Task<string> UntilCreatedAsync(string plural)
+    {
+        await ControlPlane.UntilAsync(
+            $"{plural} has an object",
+            async () => (await ListAsync(plural)).Count > 0,
+            seconds: 60
+        );
+        return (string)(await ListAsync(plural))[0]!["metadata"]!["name"]!;
+    }
+
+    static async Task<Dictionary<string, string>> ExtractAsync(string archive)
+    {
+        var files = new Dictionary<string, string>();
+        await using var reader = new TarReader(new GZipStream(File.OpenRead(archive), CompressionMode.Decompress));
+        while (await reader.GetNextEntryAsync(copyData: true, Stop) is { } entry)
+        {
+            using var text = new StreamReader(entry.DataStream ?? Stream.Null);
+            files[Path.GetFileName(entry.Name)] = await text.ReadToEndAsync(Stop);
+        }
+
+        return files;
+    }
+}
