@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: a0d0f6bf7a216733
+    storecluster.io/schema-hash: "80b9912d6ba9acdb"
 spec:
   group: storecluster.io
   names:
@@ -4416,6 +4416,9 @@ spec:
                 version:
                   type: string
                   description: The lowest version that a member reports.
+                restartedAt:
+                  type: string
+                  description: The value of the annotation kubectl.kubernetes.io/restartedAt, once all members have restarted for it.
                 members:
                   type: array
                   items:

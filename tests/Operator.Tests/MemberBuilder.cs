@@ -127,6 +127,7 @@ sealed class MemberBuilder(int number)
             {
                 Name = Name(cluster).Pod,
                 Uid = $"pod-{Number}",
+                Labels = template.Metadata.Labels,
                 Annotations = template.Metadata.Annotations,
                 DeletionTimestamp =
                     PodDeleting || DeletingFor is not null ? World.Now - (DeletingFor ?? TimeSpan.Zero) : null,
@@ -178,6 +179,7 @@ sealed class MemberBuilder(int number)
                 Name = Name(cluster).Claim,
                 Uid = $"claim-{Number}",
                 ResourceVersion = "7",
+                Labels = Labels.OfClaim(Name(cluster)),
                 CreationTimestamp = World.Now - ClaimAge,
                 Annotations = (
                     DataMark.Of(cluster, Token ?? cluster.Status?.ClusterToken ?? "token") with

@@ -26,6 +26,10 @@
 - apiGroups: [""]
   resources: [events]
   verbs: [list]
+# Whether a member's new pod will be admitted, before the old one is deleted.
+- apiGroups: [""]
+  resources: [resourcequotas, limitranges]
+  verbs: [list]
 # Whether another installation of the operator runs that looks after a namespace.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]

@@ -145,6 +145,7 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
                 members,
                 new AuthExecutor(api, members, users, authentication, tokens),
                 tokens,
+                events,
                 fence
             ),
             new StatusWriter(api, caches.Clusters, fence, events, log),

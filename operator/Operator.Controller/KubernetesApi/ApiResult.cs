@@ -17,16 +17,11 @@ sealed record ApiError(HttpStatusCode Status, string Reason, string Message)
     /// <summary>The resource version is older than what the server remembers: list again.</summary>
     public bool Gone => Status == HttpStatusCode.Gone;
 
-    /// <summary>Whether a dry run that ended so says nothing against making the object: it is there, the operator may
-    /// not make any, or a webhook takes no dry runs. Anything else may meet the real one as well, such as a webhook
-    /// that is down.</summary>
-    public bool SaysNothing =>
-        Reason == "AlreadyExists"
-        || Message.Contains("cannot create resource", StringComparison.Ordinal)
-        || Message.Contains("does not support dry run", StringComparison.Ordinal);
+    /// <summary>Whether a dry run passed admission: the name is checked last.</summary>
+    public bool SaysNothing => Reason == "AlreadyExists";
 
-    /// <summary>The same of a pod that is to be made again: a quota has room when the one that is there has
-    /// ended.</summary>
+    /// <summary>For a pod, an exceeded quota is no verdict either: <see cref="Core.PodQuota"/> decides. Kubernetes
+    /// distinguishes it from other 403 responses only by this phrase.</summary>
     public bool SaysNothingOfPod => SaysNothing || Message.Contains("exceeded quota", StringComparison.Ordinal);
 
     public override string ToString() => $"{(int)Status} {Reason}: {Message}";

@@ -85,9 +85,6 @@ static class ObjectReader
             ResourceVersion = all.ResourceVersion,
             CreationTimestamp = all.CreationTimestamp,
             DeletionTimestamp = all.DeletionTimestamp,
-            Annotations = all
-                .Annotations?.Where(one => Annotations.Requests.Contains(one.Key))
-                .ToDictionary(one => one.Key, one => Bounded(one.Value, PathMost)),
             Labels = Labels.IsBroughtBack(all) ? Labels.BroughtBack : null,
             Annotations = all
                 .Annotations?.Where(pair =>
@@ -144,7 +141,8 @@ static class ObjectReader
     /// <summary>Names of entries are the tenant's, and may be long.</summary>
     static string Bounded(string words, int most = WordsMost) => words.Length <= most ? words : words[..most] + "...";
 
-    public static bool IsCustom<T>() => typeof(T).GetCustomAttribute<ResourceAttribute>() is not null;
+    /// <summary>One of the operator's own kinds, as opposed to those of cert-manager and Prometheus.</summary>
+    public static bool IsCustom<T>() => typeof(T).GetCustomAttribute<ResourceAttribute>()?.Group == "storecluster.io";
 
     static string? TooLarge(JsonElement item) =>
         JsonMarshal.GetRawUtf8Value(item).Length is var bytes && bytes > OthersBytesMost

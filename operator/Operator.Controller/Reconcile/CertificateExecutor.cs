@@ -68,7 +68,7 @@ sealed class CertificateExecutor(KubeApi api, Caches caches)
         return
             (await api.GetAsync<V1Secret>(key, cancellation)).Value is { } there
             && ObjectWriter.IsOurs(view, there, rendered)
-            ? await writer.RelabelAsync(view, there, cache: null, cancellation)
+            ? await writer.PatchAsync<V1Secret>(key, Fields.Labels(there, rendered), cache: null, cancellation)
             : await writer.TakenAsync(view, rendered, cancellation);
     }
 
@@ -83,17 +83,6 @@ sealed class CertificateExecutor(KubeApi api, Caches caches)
         )
             return taken;
         return ObjectWriter.Words((await api.ApplyAsync(rendered, cancellation)).Error);
-    }
-
-    /// <returns>Null, or what went wrong.</returns>
-    public async Task<string?> ApplyAsync(ClusterView view, ManagedCertificate rendered, CancellationToken cancellation)
-    {
-        if (
-            !view.Managed.Any(there => there.Metadata.Name == rendered.Metadata.Name && view.Owns(there))
-            && await writer.TakenAsync(view, rendered, cancellation) is { } taken
-        )
-            return taken;
-        return (await api.ApplyAsync(rendered, cancellation)).Error?.ToString();
     }
 
     /// <summary>Of a Secret at a version: a conflict is somebody else's write, to be looked at. It was created, not

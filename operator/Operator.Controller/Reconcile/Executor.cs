@@ -10,10 +10,11 @@ sealed class Executor(
     MemberClient members,
     AuthExecutor authentication,
     LoginTokens tokens,
+    EventRecorder events,
     Fence fence
 )
 {
-    readonly ObjectExecutor objects = new(api, caches);
+    readonly ObjectExecutor objects = new(api, caches, events);
     readonly MemberExecutor membership = new(members, tokens);
     readonly ClaimExecutor claims = new(api, caches);
     readonly CertificateExecutor certificates = new(api, caches);
@@ -28,7 +29,6 @@ sealed class Executor(
             Step.ClaimChange change => claims.ExecuteAsync(view, change, cancellation),
             Step.CertificateChange change => certificates.ExecuteAsync(view, change, cancellation),
             Step.Apply { Object: V1Secret secret } => certificates.ApplyAsync(view, secret, cancellation),
-            Step.Apply { Object: ManagedCertificate managed } => certificates.ApplyAsync(view, managed, cancellation),
             Step.Authentication change => authentication.ExecuteAsync(view, change, cancellation),
             _ => objects.ExecuteAsync(view, step, cancellation),
         };

@@ -1,3 +1,4 @@
+using System.Net;
 using k8s;
 using k8s.Models;
 using Operator.Core;
@@ -5,9 +6,10 @@ using Operator.Core;
 namespace Operator.Controller;
 
 /// <summary>Makes, changes and deletes what a cluster consists of in Kubernetes.</summary>
-sealed class ObjectExecutor(KubeApi api, Caches caches)
+sealed class ObjectExecutor(KubeApi api, Caches caches, EventRecorder events)
 {
     readonly ObjectWriter writer = new(api);
+    readonly ChildWriter children = new(api, events);
 
     /// <returns>Null, or what went wrong.</returns>
     public Task<string?> ExecuteAsync(ClusterView view, Step step, CancellationToken cancellation)
@@ -20,16 +22,7 @@ sealed class ObjectExecutor(KubeApi api, Caches caches)
             Step.Apply apply => ApplyAsync(view, apply.Object, cancellation),
             Step.TryPod attempt => TryAsync(view, attempt, cancellation),
             Step.TryVolume attempt => TryAsync(view, attempt, cancellation),
-            Step.ScaleStatefulSet scale => writer.PatchAsync(
-                ObjectWriter.Key(view, scale.Member.ToString()),
-                new Fields
-                {
-                    ["metadata"] = new Fields { ["uid"] = scale.Uid },
-                    ["spec"] = new Fields { ["replicas"] = scale.Replicas },
-                },
-                caches.StatefulSets,
-                cancellation
-            ),
+            Step.ScaleStatefulSet scale => children.ScaleAsync(view, scale, caches.StatefulSets, cancellation),
             Step.TellSwitchOver tell => writer.PatchAsync(
                 ObjectWriter.Key(view, tell.Pod),
                 Fields.Annotation(tell.Uid, Annotations.SwitchOver, tell.SwitchOver ? "true" : "false"),
@@ -50,51 +43,30 @@ sealed class ObjectExecutor(KubeApi api, Caches caches)
         };
     }
 
-    Task<string?> ApplyAsync(
+    async Task<string?> ApplyAsync(
         ClusterView view,
         IKubernetesObject<V1ObjectMeta> rendered,
         CancellationToken cancellation
     ) =>
         rendered switch
         {
-            V1StatefulSet set => ApplyAsync(view, set, cancellation),
-            V1Service service => ApplyAsync(view, service, caches.Services, cancellation),
-            V1PodDisruptionBudget budget => ApplyAsync(view, budget, cancellation),
-            V1NetworkPolicy policy => ApplyAsync(view, policy, caches.NetworkPolicies, cancellation),
-            PodMonitor monitor => ApplyAsync(view, monitor, cancellation),
+            V1StatefulSet set => await ClaimTakenAsync(view, set, cancellation)
+                ?? await children.WriteAsync(view, set, caches.StatefulSets, cancellation),
+            V1Service service => await children.WriteAsync(view, service, caches.Services, cancellation),
+            V1PodDisruptionBudget budget => await children.WriteAsync(view, budget, caches.Budgets, cancellation),
+            V1NetworkPolicy policy => await children.WriteAsync(view, policy, caches.NetworkPolicies, cancellation),
+            PodMonitor monitor => await children.WriteAsync(view, monitor, cache: null, cancellation),
+            ManagedCertificate certificate => await children.WriteAsync(view, certificate, cache: null, cancellation),
             _ => throw new InvalidOperationException($"{rendered.GetType().Name} is no object of a cluster"),
         };
 
-    async Task<string?> ApplyAsync<T>(
-        ClusterView view,
-        T rendered,
-        ObjectCache<T> store,
-        CancellationToken cancellation
-    )
-        where T : class, IKubernetesObject<V1ObjectMeta>
+    /// <summary>A StatefulSet uses any PVC of the expected name, even one with another application's data.</summary>
+    async Task<string?> ClaimTakenAsync(ClusterView view, V1StatefulSet rendered, CancellationToken cancellation)
     {
-        var key = ObjectCache<T>.KeyOf(rendered);
         if (
-            store.Get(key) is null
-            && (
-                await writer.TakenAsync(view, rendered, cancellation)
-                ?? await ClaimTakenAsync(view, rendered, cancellation)
-            )
-                is { } taken
+            caches.StatefulSets.Get(ObjectWriter.Key(view, rendered.Name())) is not null
+            || MemberName.Parse(view.Name, rendered.Name()) is not { } member
         )
-            return taken;
-        var answer = await api.ApplyAsync(rendered, cancellation);
-        if (answer.Value is { } applied)
-            store.Upsert(applied);
-        return answer.Error?.ToString();
-    }
-
-    /// <summary>A StatefulSet takes whatever claim has the name that it wants, and another application's data would
-    /// become a member's disk.</summary>
-    async Task<string?> ClaimTakenAsync<T>(ClusterView view, T rendered, CancellationToken cancellation)
-        where T : class, IKubernetesObject<V1ObjectMeta>
-    {
-        if (rendered is not V1StatefulSet || MemberName.Parse(view.Name, rendered.Metadata.Name) is not { } member)
             return null;
         foreach (var needed in Needed(view, member))
         {
@@ -121,97 +93,25 @@ sealed class ObjectExecutor(KubeApi api, Caches caches)
                 .Distinct()
             : [member];
 
-    /// <summary>Of a field that is applied no more, apply leaves what Kubernetes has filled in. A volume that was an
-    /// emptyDir would be a configMap as well, a probe that is taken away would ask port 0, and no pod could be made. So
-    /// containers and volumes are replaced as a whole. That comes first, for what is applied says that all is
-    /// done.</summary>
-    async Task<string?> ApplyAsync(ClusterView view, V1StatefulSet rendered, CancellationToken cancellation)
-    {
-        if (
-            view.StatefulSets.FirstOrDefault(set => set.Metadata.Name == rendered.Metadata.Name && view.Owns(set)) is
-            { } there
-        )
-        {
-            var replaced = await api.MergePatchAsync<V1StatefulSet>(
-                ObjectWriter.Key(view, rendered.Metadata.Name),
-                PodPatch(there.Metadata.Uid, rendered.Spec.Template),
-                cancellation
-            );
-            if (ObjectWriter.Words(replaced.Error) is { } refused)
-                return refused;
-        }
-
-        return await UnlabelledAsync(view, rendered, cancellation) is { } unseen
-            ? await writer.RelabelAsync(view, unseen, caches.StatefulSets, cancellation)
-            : await ApplyAsync(view, rendered, caches.StatefulSets, cancellation);
-    }
-
-    /// <summary>This cluster's StatefulSet that seems to be missing, because somebody took away the labels by which it
-    /// is found, with these labels. What was rendered for a missing one does not fit it: Kubernetes refuses other claim
-    /// templates. The next pass goes on from what it is.</summary>
-    async Task<V1StatefulSet?> UnlabelledAsync(ClusterView view, V1StatefulSet rendered, CancellationToken cancellation)
-    {
-        var key = ObjectWriter.Key(view, rendered.Metadata.Name);
-        // With one label of two it is watched, and known as nobody's.
-        if (caches.StatefulSets.Get(key) is { } seen && Labels.AreOn(seen.Metadata, view.Name))
-            return null;
-        return
-            await api.GetAsync<V1StatefulSet>(key, cancellation) is { Value: { } there }
-            && ObjectWriter.IsOurs(view, there, rendered)
-            ? there
-            : null;
-    }
-
-    /// <summary>With the name of the template, so that a pod that is made at once is known for what it is.</summary>
-    static Fields PodPatch(string uid, V1PodTemplateSpec template)
-    {
-        var render = new Fields { [Annotations.Render] = template.Metadata.Annotations[Annotations.Render] };
-        var pod = new Fields
-        {
-            ["initContainers"] = template.Spec.InitContainers,
-            ["containers"] = template.Spec.Containers,
-            ["volumes"] = template.Spec.Volumes,
-        };
-        return new Fields
-        {
-            ["metadata"] = new Fields { ["uid"] = uid },
-            ["spec"] = new Fields
-            {
-                ["template"] = new Fields
-                {
-                    ["metadata"] = new Fields { ["annotations"] = render },
-                    ["spec"] = pod,
-                },
-            },
-        };
-    }
-
-    /// <summary>Kubernetes before 1.26 refuses a field that it does not know.</summary>
-    async Task<string?> ApplyAsync(ClusterView view, V1PodDisruptionBudget budget, CancellationToken cancellation)
-    {
-        var refused = await ApplyAsync(view, budget, caches.Budgets, cancellation);
-        if (refused?.Contains("unhealthyPodEvictionPolicy", StringComparison.Ordinal) != true)
-            return refused;
-        budget.Spec.UnhealthyPodEvictionPolicy = null;
-        return await ApplyAsync(view, budget, caches.Budgets, cancellation);
-    }
-
-    /// <summary>It is in no cache; what the pass has read is as good.</summary>
-    async Task<string?> ApplyAsync(ClusterView view, PodMonitor monitor, CancellationToken cancellation)
-    {
-        return view.Monitor is null && await writer.TakenAsync(view, monitor, cancellation) is { } taken
-            ? taken
-            : ObjectWriter.Words((await api.ApplyAsync(monitor, cancellation)).Error);
-    }
-
+    /// <summary>An operator that may not list quotas goes by the dry run alone.</summary>
     async Task<string?> TryAsync(ClusterView view, Step.TryPod attempt, CancellationToken cancellation)
     {
         var error = await api.TryCreateAsync(attempt.Pod, cancellation);
-        caches.Trials[ObjectWriter.Key(view, view.Name)] = new PodTrial(
-            attempt.Template,
-            error is { SaysNothingOfPod: false } ? error.Message : null,
-            view.ObservedAt
-        );
+        var quotas = await api.ListAsync<V1ResourceQuota>(view.Namespace, labels: null, fields: null, cancellation);
+        var ranges = await api.ListAsync<V1LimitRange>(view.Namespace, labels: null, fields: null, cancellation);
+        if ((quotas.Error ?? ranges.Error) is { Status: not HttpStatusCode.Forbidden } unread)
+            return unread.ToString();
+        var limiting = quotas.Value?.Items ?? [];
+        var shortfall = PodQuota.Shortfall(attempt.Admitted, attempt.Old, limiting, ranges.Value?.Items ?? []);
+        var kept = $"pod {attempt.Old.Name()} is not restarted, because its successor would be rejected";
+        Decision.Decline? refusal =
+            error is { SaysNothingOfPod: false } ? new(Reason.PodRejected, $"{kept}: {error.Message}")
+            : shortfall is not null ? new(Reason.QuotaExceeded, $"{kept}: {shortfall}")
+            : null;
+        caches.Trials[ObjectWriter.Key(view, view.Name)] = new PodTrial(attempt.Template, refusal, view.ObservedAt)
+        {
+            Replaces = limiting.Count > 0 ? attempt.Old.Uid() : null,
+        };
         return null;
     }
 
@@ -235,7 +135,7 @@ sealed class ObjectExecutor(KubeApi api, Caches caches)
             )
         );
 
-    Task<string?> InheritAsync<T>(
+    async Task<string?> InheritAsync<T>(
         ClusterView view,
         Step.Inherit inherit,
         ObjectCache<T>? store,
@@ -249,19 +149,29 @@ sealed class ObjectExecutor(KubeApi api, Caches caches)
             ["labels"] = inherit.Labels,
             ["annotations"] = inherit.Annotations,
         };
-        return writer.PatchAsync(
-            ObjectWriter.Key(view, inherit.Name),
-            new Fields { ["metadata"] = metadata },
-            store,
-            cancellation
-        );
+        var key = ObjectWriter.Key(view, inherit.Name);
+        var error = await writer.PatchAsync(key, new Fields { ["metadata"] = metadata }, store, cancellation);
+        if (error is null && inherit.IsDrift)
+            children.Report(
+                view,
+                inherit.Kind,
+                inherit.Name,
+                inherit.Labels.Keys.Select(label => $"metadata.labels.{label}")
+            );
+        return error;
     }
 
     async Task<string?> AdoptAsync(
         ClusterView view,
         IKubernetesObject<V1ObjectMeta> child,
         CancellationToken cancellation
-    ) => await writer.OwnerGoneAsync(view, cancellation) ?? await TakeBackAsync(view, child, cancellation);
+    )
+    {
+        var error = await writer.OwnerGoneAsync(view, cancellation) ?? await TakeBackAsync(view, child, cancellation);
+        if (error is null)
+            children.Report(view, child.Kind ?? child.GetType().Name[2..], child.Name(), ["metadata.ownerReferences"]);
+        return error;
+    }
 
     Task<string?> TakeBackAsync(ClusterView view, IKubernetesObject<V1ObjectMeta> child, CancellationToken cancellation)
     {

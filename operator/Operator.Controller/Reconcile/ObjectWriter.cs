@@ -36,32 +36,21 @@ sealed class ObjectWriter(KubeApi api)
         var name = rendered.Metadata.Name;
         var there = await api.GetAsync<T>(Key(view, name), cancellation);
         if (there.Value is { } foreign && !IsOurs(view, foreign, rendered))
-            return $"{rendered.Kind} {name} exists and belongs to somebody else; rename the StoreCluster or remove it";
+            return Taken(rendered);
         return there.Error is { NotFound: false } error ? error.ToString() : null;
     }
 
-    /// <summary>Whether it is this cluster's, although somebody took away its labels, and perhaps its owner
-    /// too.</summary>
-    /// <param name="there">As it was read now. It gets the labels that it is to have.</param>
+    public static string Taken(IKubernetesObject<V1ObjectMeta> rendered) =>
+        $"{rendered.Kind} {rendered.Name()} exists and belongs to somebody else; rename the StoreCluster or remove it";
+
+    /// <summary>Whether it belongs to this cluster, even if its labels and its owner have been removed.</summary>
     public static bool IsOurs<T>(ClusterView view, T there, T rendered)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        there.Metadata.Labels = rendered.Metadata.Labels;
-        return view.Owns(there) || FormerData.IsOrphan(view, there) || SecretRetention.IsReleased(view, there);
-    }
-
-    /// <summary>Gives it the labels that it has here, after <see cref="IsOurs"/>.</summary>
-    public Task<string?> RelabelAsync<T>(
-        ClusterView view,
-        T there,
-        ObjectCache<T>? cache,
-        CancellationToken cancellation
-    )
-        where T : class, IKubernetesObject<V1ObjectMeta>
-    {
-        var metadata = new Fields { ["uid"] = there.Metadata.Uid, ["labels"] = there.Metadata.Labels };
-        var patch = new Fields { ["metadata"] = metadata };
-        return PatchAsync(Key(view, there.Metadata.Name), patch, cache, cancellation);
+        (var found, there.Metadata.Labels) = (there.Metadata.Labels, rendered.Metadata.Labels);
+        var isOurs = view.Owns(there) || FormerData.IsOrphan(view, there) || SecretRetention.IsReleased(view, there);
+        there.Metadata.Labels = found;
+        return isOurs;
     }
 
     /// <summary>Makes an object be deleted with the StoreCluster, or outlive it.</summary>

@@ -161,51 +161,40 @@ sealed class Observer(
             .Take(Membership.MembersMost);
         var unlabelled = new List<V1PersistentVolumeClaim>();
         foreach (var member in members)
-            if (
-                await UnlabelledAsync(caches.Claims, new ObjectKey(key.Namespace, member.Claim), key, cancellation) is
-                { } claim
-            )
-                unlabelled.Add(claim);
-        return unlabelled;
-    }
-
-    async Task<IReadOnlyList<V1Pod>> UnlabelledPodsAsync(ObjectKey cluster, CancellationToken cancellation)
-    {
-        // Kubernetes counts pods by another label. While it counts none, as where a quota or a webhook refuses them,
-        // there is none to find, and a pass may come every second.
-        var running = caches
-            .StatefulSets.OwnedBy(cluster)
-            .Where(set =>
-                set.Spec.Replicas != 0
-                && set.Status?.Replicas != 0
-                && MemberName.Parse(cluster.Name, set.Metadata.Name) is not null
-            )
-            .Take(Membership.MembersMost);
-        var unlabelled = new List<V1Pod>();
-        foreach (var set in running)
         {
-            var key = new ObjectKey(cluster.Namespace, $"{set.Metadata.Name}-0");
-            if (
-                await UnlabelledAsync(caches.Pods, key, cluster, cancellation) is { } pod
-                && pod.Metadata.OwnerReferences?.Any(owner => owner.Uid == set.Metadata.Uid) == true
-            )
-                unlabelled.Add(pod);
+            var name = new ObjectKey(key.Namespace, member.Claim);
+            var claim = caches.Claims.Get(name)
+                ?? (await api.GetAsync<V1PersistentVolumeClaim>(name, cancellation)).Value;
+            if (claim is not null && !Labels.AreOn(claim.Metadata, key.Name))
+                unlabelled.Add(claim);
         }
 
         return unlabelled;
     }
 
-    /// <summary>Null for what is found by its labels, and for what is not there.</summary>
-    async Task<T?> UnlabelledAsync<T>(
-        ObjectCache<T> cache,
-        ObjectKey key,
-        ObjectKey cluster,
-        CancellationToken cancellation
-    )
-        where T : class, IKubernetesObject<V1ObjectMeta>
+    async Task<IReadOnlyList<V1Pod>> UnlabelledPodsAsync(ObjectKey cluster, CancellationToken cancellation)
     {
-        var there = cache.Get(key) ?? (await api.GetAsync<T>(key, cancellation)).Value;
-        return there is null || Labels.AreOn(there.Metadata, cluster.Name) ? null : there;
+        var running = caches
+            .StatefulSets.OwnedBy(cluster)
+            .Where(set => set.Spec.Replicas != 0 && MemberName.Parse(cluster.Name, set.Metadata.Name) is not null)
+            .Take(Membership.MembersMost);
+        var unlabelled = new List<V1Pod>();
+        foreach (var set in running)
+        {
+            var key = new ObjectKey(cluster.Namespace, $"{set.Metadata.Name}-0");
+            // The StatefulSet releases a pod that has lost the member label, and adopts it when the label is back.
+            if (
+                (caches.Pods.Get(key) ?? (await api.GetAsync<V1Pod>(key, cancellation)).Value) is { } pod
+                && (
+                    pod.GetController() is { } owner
+                        ? owner.Uid == set.Uid() && !Labels.AreOn(pod.Metadata, cluster.Name)
+                        : pod.GetAnnotation(Annotations.Render) is not null
+                )
+            )
+                unlabelled.Add(pod);
+        }
+
+        return unlabelled;
     }
 
     public void Forget(ObjectKey key)

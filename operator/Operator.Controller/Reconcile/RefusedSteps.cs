@@ -11,14 +11,15 @@ sealed class RefusedSteps
 
     readonly ConcurrentDictionary<ObjectKey, IReadOnlyDictionary<string, RefusedStep>> steps = new();
 
-    public IReadOnlyDictionary<string, RefusedStep> Of(ObjectKey key) =>
+    public Dictionary<string, RefusedStep> Recent(ObjectKey key, DateTime now) =>
+        Of(key).Where(pair => now - pair.Value.At < Forgotten).ToDictionary(StringComparer.Ordinal);
+
+    IReadOnlyDictionary<string, RefusedStep> Of(ObjectKey key) =>
         steps.GetValueOrDefault(key) ?? new Dictionary<string, RefusedStep>();
 
     public void Add(ObjectKey key, Step step, Reason reason, string why, DateTime now)
     {
-        var known = Of(key)
-            .Where(pair => now - pair.Value.At < Forgotten)
-            .ToDictionary(pair => pair.Key, pair => pair.Value, StringComparer.Ordinal);
+        var known = Recent(key, now);
         var since = known.GetValueOrDefault(step.Identity()) is { } before && before.Why == why ? before.Since : now;
         known[step.Identity()] = new RefusedStep(reason, why, since, now);
         steps[key] = known;

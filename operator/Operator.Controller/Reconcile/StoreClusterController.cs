@@ -33,8 +33,11 @@ sealed class StoreClusterController(
     /// <summary>What the last step was refused with, and since when it has been the same.</summary>
     readonly ConcurrentDictionary<ObjectKey, (string Words, DateTime Since)> errors = new();
 
-    /// <summary>The last step of each that worked.</summary>
-    readonly ConcurrentDictionary<ObjectKey, string> done = new();
+    /// <summary>A step that is needed again this soon had no lasting effect.</summary>
+    static readonly TimeSpan Repeated = TimeSpan.FromSeconds(2);
+
+    /// <summary>The last successful step of each cluster.</summary>
+    readonly ConcurrentDictionary<ObjectKey, (string Step, DateTime At)> done = new();
 
     /// <summary>Those that others need not wait for.</summary>
     readonly RefusedSteps refused = new();
@@ -42,11 +45,12 @@ sealed class StoreClusterController(
     public async Task<Result> ReconcileAsync(StoreCluster entity, CancellationToken cancellation)
     {
         var key = ObjectCache<StoreCluster>.KeyOf(entity);
-        var view = await observer.ObserveAsync(entity, cancellation) with
+        var observed = await observer.ObserveAsync(entity, cancellation);
+        var view = observed with
         {
             HasTurn = turns.Has(key),
             Operator = installation,
-            RefusedSteps = refused.Of(key),
+            RefusedSteps = refused.Recent(key, observed.ObservedAt),
         };
         var diagnosis = Diagnosis.Of(view);
         var plan = Planner.Decide(diagnosis);
@@ -113,9 +117,10 @@ sealed class StoreClusterController(
             CertificateEvents.Tell(events, entity, step);
             errors.TryRemove(key, out _);
             refused.Remove(key, step);
-            // The same step again: the caches do not show yet what it did.
-            var again = done.GetValueOrDefault(key) == step.Identity();
-            done[key] = step.Identity();
+            // The caches do not show its effect yet, or another controller keeps making the same change.
+            var (last, identity) = (done.GetValueOrDefault(key), $"{step.Identity()} {(step as Step.Apply)?.Found}");
+            var again = last.Step == identity && view.ObservedAt - last.At <= Repeated;
+            done[key] = (identity, view.ObservedAt);
             if (again && IsPatch(step) && !Planner.IsNeeded(rule, view))
             {
                 var undone = $"{Words(step)} changes nothing: something undoes it, such as an admission webhook";
@@ -194,7 +199,6 @@ sealed class StoreClusterController(
 
     Result Rest(ObjectKey key, Diagnosis diagnosis, Plan plan)
     {
-        done.TryRemove(key, out _);
         var cleared = errors.TryRemove(key, out _);
         if (cleared)
             return Result.After(Soon);

@@ -97,6 +97,10 @@ public sealed record StoreClusterStatus
     [Doc("The lowest version that a member reports.")]
     public string? Version { get; init; }
 
+    [JsonPropertyName("restartedAt")]
+    [Doc("The value of the annotation kubectl.kubernetes.io/restartedAt, once all members have restarted for it.")]
+    public string? RestartedAt { get; init; }
+
     [JsonPropertyName("members")]
     [Doc("The members one by one.")]
     [ListMap("name")]

@@ -16,7 +16,8 @@ public static class AgentContainer
         Login = "backup-login",
         LoginFolder = "/etc/store/backup-login";
 
-    /// <summary>The volume in which backups are prepared.</summary>
+    /// <summary>The volume in which backups are prepared. It is an emptyDir although kubectl drain then needs a flag:
+    /// on the data volume, up to four times the size of the store could fill the member's disk.</summary>
     internal const string Scratch = "backup-scratch";
 
     /// <summary>Null without spec.backup.</summary>
@@ -86,7 +87,6 @@ public static class AgentContainer
             VolumeMounts =
             [
                 new V1VolumeMount { Name = Scratch, MountPath = "/scratch" },
-                new V1VolumeMount { Name = "tmp", MountPath = "/tmp" },
                 .. mounts.Mounts(),
                 .. cluster.Spec.WantsAuth
                     ?

@@ -51,12 +51,7 @@ static class RestoreContainer
             TerminationMessagePolicy = "FallbackToLogsOnError",
             Resources = MemberStatefulSet.Resources(cluster.Spec.Resources),
             SecurityContext = MemberStatefulSet.Restricted(),
-            VolumeMounts =
-            [
-                new V1VolumeMount { Name = "data", MountPath = "/data" },
-                new V1VolumeMount { Name = "tmp", MountPath = "/tmp" },
-                .. mounts.Mounts,
-            ],
+            VolumeMounts = [new V1VolumeMount { Name = "data", MountPath = "/data" }, .. mounts.Mounts],
         };
     }
 

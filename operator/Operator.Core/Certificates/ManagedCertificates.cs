@@ -37,9 +37,9 @@ public static class ManagedCertificates
         {
             var rendered = Build(view.Cluster, wanted);
             var there = view.Managed.First(item => item.Metadata.Name == rendered.Metadata.Name);
-            if (!AppliedMark.IsCurrent(there, rendered))
-                return waiting is null
-                    ? new Decision.Act(new Step.Apply(rendered))
+            if (ObjectRules.Keep(rendered, [there]) is { } apply)
+                return waiting is null || Drift.IsOn(there)
+                    ? apply
                     : new Decision.Decline(
                         Reason.CertificateNotLoaded,
                         $"{waiting}; Certificate {wanted.Secret} changes after it"
@@ -138,6 +138,14 @@ public static class ManagedCertificates
                     DnsNames = wanted.Names.Count > addresses.Count ? [.. wanted.Names.Except(addresses)] : null,
                     IpAddresses = addresses.Count > 0 ? addresses : null,
                     Duration = $"{spec.ValidityHours}h",
+                    // Members are both servers and clients of their peers.
+                    Usages = ["digital signature", "server auth", "client auth"],
+                    PrivateKey = new()
+                    {
+                        Algorithm = "ECDSA",
+                        Size = 256,
+                        RotationPolicy = "Always",
+                    },
                     IssuerRef = new ManagedCertificateIssuer
                     {
                         Name = spec.IssuerRef.Name,
@@ -177,16 +185,16 @@ public sealed record ManagedCertificateStatus
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
 }
 
-public sealed record ManagedCertificateSpec
+public sealed record ManagedCertificateSpec : OpenSpec
 {
     [JsonPropertyName("secretName")]
     public required string SecretName { get; init; }
 
     [JsonPropertyName("secretTemplate")]
-    public required ManagedSecretTemplate SecretTemplate { get; init; }
+    public ManagedSecretTemplate? SecretTemplate { get; init; }
 
     [JsonPropertyName("commonName")]
-    public required string CommonName { get; init; }
+    public string? CommonName { get; init; }
 
     [JsonPropertyName("dnsNames")]
     public IReadOnlyList<string>? DnsNames { get; init; }
@@ -195,37 +203,35 @@ public sealed record ManagedCertificateSpec
     public IReadOnlyList<string>? IpAddresses { get; init; }
 
     [JsonPropertyName("duration")]
-    public required string Duration { get; init; }
+    public string? Duration { get; init; }
 
-    /// <summary>For servers and clients alike, as etcd's peers are both.</summary>
     [JsonPropertyName("usages")]
-    public IReadOnlyList<string> Usages { get; init; } = ["digital signature", "server auth", "client auth"];
+    public IReadOnlyList<string>? Usages { get; init; }
 
     [JsonPropertyName("privateKey")]
-    public ManagedCertificateKey PrivateKey { get; init; } = new();
+    public ManagedCertificateKey? PrivateKey { get; init; }
 
     [JsonPropertyName("issuerRef")]
     public required ManagedCertificateIssuer IssuerRef { get; init; }
 }
 
 /// <summary>By its label the operator finds the Secret that comes of it.</summary>
-public sealed record ManagedSecretTemplate
+public sealed record ManagedSecretTemplate : OpenSpec
 {
     [JsonPropertyName("labels")]
-    public required IReadOnlyDictionary<string, string> Labels { get; init; }
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
 }
 
-/// <summary>A new key with each certificate.</summary>
-public sealed record ManagedCertificateKey
+public sealed record ManagedCertificateKey : OpenSpec
 {
     [JsonPropertyName("algorithm")]
-    public string Algorithm { get; init; } = "ECDSA";
+    public string? Algorithm { get; init; }
 
     [JsonPropertyName("size")]
-    public int Size { get; init; } = 256;
+    public int? Size { get; init; }
 
     [JsonPropertyName("rotationPolicy")]
-    public string RotationPolicy { get; init; } = "Always";
+    public string? RotationPolicy { get; init; }
 }
 
 public sealed record ManagedCertificateIssuer
@@ -234,8 +240,8 @@ public sealed record ManagedCertificateIssuer
     public required string Name { get; init; }
 
     [JsonPropertyName("kind")]
-    public required string Kind { get; init; }
+    public string? Kind { get; init; }
 
     [JsonPropertyName("group")]
-    public required string Group { get; init; }
+    public string? Group { get; init; }
 }

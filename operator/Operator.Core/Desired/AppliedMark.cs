@@ -3,27 +3,29 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>Marks an object with its own fingerprint, so that the operator applies again only what it would render
-/// differently.</summary>
+/// <summary>The annotations that show whether a child object has to be written: because the operator now renders it
+/// differently, or because of <see cref="Drift"/>.</summary>
 static class AppliedMark
 {
-    /// <remarks>The cluster's token is on it as well: without its owner it is still known as this cluster's
-    /// (<see cref="FormerData"/>).</remarks>
-    /// <param name="cluster">Whose labels and annotations it inherits.</param>
+    /// <remarks>The cluster token identifies an object that has lost its owner (<see cref="FormerData"/>).</remarks>
     public static T Stamp<T>(StoreCluster cluster, T rendered)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         InheritedMetadata.Give(cluster.Spec, rendered.Metadata);
-        rendered.Metadata.Annotations ??= new Dictionary<string, string>();
         if (cluster.Status?.ClusterToken is { } token)
-            rendered.Metadata.Annotations[Annotations.ClusterToken] = token;
-        var fingerprint = Fingerprint.Of(rendered);
-        rendered.Metadata.Annotations[Annotations.Applied] = fingerprint;
+            rendered.SetAnnotation(Annotations.ClusterToken, token);
+        var (own, template) = (rendered.Metadata, (rendered as V1StatefulSet)?.Spec.Template.Metadata);
+        var keys = new[] { own.Labels, own.Annotations, template?.Labels, template?.Annotations }
+            .SelectMany(entries => entries?.Keys ?? [])
+            .Distinct()
+            .Order(StringComparer.Ordinal);
+        rendered.SetAnnotation(Annotations.ManagedKeys, string.Join(' ', keys));
+        rendered.SetAnnotation(Annotations.Applied, Fingerprint.Of(rendered));
+        // If the API server stores the object unchanged, no second write has to record the checksum.
+        rendered.SetAnnotation(Annotations.Checksum, Drift.Checksum(rendered));
         return rendered;
     }
 
     public static bool IsCurrent(IKubernetesObject<V1ObjectMeta> live, IKubernetesObject<V1ObjectMeta> rendered) =>
-        live.Metadata.Annotations is { } annotations
-        && annotations.TryGetValue(Annotations.Applied, out var fingerprint)
-        && fingerprint == rendered.Metadata.Annotations[Annotations.Applied];
+        live.GetAnnotation(Annotations.Applied) == rendered.GetAnnotation(Annotations.Applied) && !Drift.IsOn(live);
 }

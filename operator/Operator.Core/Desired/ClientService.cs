@@ -45,4 +45,23 @@ public static class ClientService
                 },
             }
         );
+
+    /// <summary>Why the Service, as it is now, leads clients to no member; null if it does.</summary>
+    public static string? Outage(ClusterView view)
+    {
+        var name = Names.ClientService(view.Name);
+        if (view.Services.FirstOrDefault(service => service.Name() == name)?.Spec is not { } spec)
+            return $"Service {name} does not exist";
+        var target = spec.Ports?.FirstOrDefault(port => port is { Port: Ports.Client, Protocol: "TCP" })?.TargetPort;
+        if (spec.Type == "ExternalName" || (target?.Value != "client" && target?.Value != $"{Ports.Client}"))
+            return $"Service {name} does not forward port {Ports.Client} to the members";
+        return
+            spec.Selector is { Count: > 0 } selector
+            && view.Pods.Any(pod =>
+                Conditions.Find(pod, "Ready")?.Status == "True"
+                && selector.All(label => pod.GetLabel(label.Key) == label.Value)
+            )
+            ? null
+            : $"Service {name} selects no ready member";
+    }
 }

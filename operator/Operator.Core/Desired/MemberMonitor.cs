@@ -77,10 +77,7 @@ public static class MemberMonitor
             return view.Monitor is null
                 ? new Decision.Act(new Step.NoteMonitor(Monitored: null))
                 : new Decision.Act(new Step.DeleteMonitor(view.Monitor.Metadata.Name, view.Monitor.Metadata.Uid));
-        var rendered = Build(view.Cluster);
-        return view.Monitor is { } there && AppliedMark.IsCurrent(there, rendered)
-            ? Decision.NothingToDo
-            : new Decision.Act(new Step.Apply(rendered));
+        return ObjectRules.Keep(Build(view.Cluster), view.Monitor is { } there ? [there] : []) ?? Decision.NothingToDo;
     }
 }
 
@@ -101,16 +98,16 @@ public sealed record PodMonitor : IKubernetesObject<V1ObjectMeta>
     public required PodMonitorSpec Spec { get; init; }
 }
 
-public sealed record PodMonitorSpec
+public sealed record PodMonitorSpec : OpenSpec
 {
     [JsonPropertyName("selector")]
-    public required V1LabelSelector Selector { get; init; }
+    public V1LabelSelector? Selector { get; init; }
 
     [JsonPropertyName("podMetricsEndpoints")]
-    public required IReadOnlyList<PodMetricsEndpoint> PodMetricsEndpoints { get; init; }
+    public IReadOnlyList<PodMetricsEndpoint>? PodMetricsEndpoints { get; init; }
 }
 
-public sealed record PodMetricsEndpoint
+public sealed record PodMetricsEndpoint : OpenSpec
 {
     [JsonPropertyName("port")]
     public string? Port { get; init; }
@@ -125,7 +122,7 @@ public sealed record PodMetricsEndpoint
     public IReadOnlyList<MetricRelabeling>? Relabelings { get; init; }
 }
 
-public sealed record MetricRelabeling
+public sealed record MetricRelabeling : OpenSpec
 {
     [JsonPropertyName("sourceLabels")]
     public IReadOnlyList<string>? SourceLabels { get; init; }

@@ -75,8 +75,7 @@ static class MemberService
     static V1Service Build(StoreCluster cluster, MemberName member)
     {
         var spec = cluster.Spec.Services.Members!;
-        var labels = Labels.OfCluster(cluster.Metadata.Name);
-        labels[Labels.Member] = member.ToString();
+        var labels = Labels.OfMember(member);
         return AppliedMark.Stamp(
             cluster,
             new V1Service

@@ -33,8 +33,7 @@ public static class MemberStatefulSet
         PlatformPolicy? platform = null
     )
     {
-        var labels = Labels.OfCluster(cluster.Metadata.Name);
-        labels[Labels.Member] = member.ToString();
+        var labels = Labels.OfMember(member);
         var pod = Pod(cluster, image, platform);
         var added = InheritedMetadata.OfPods(cluster.Spec);
         var render = TemplateFingerprint(cluster, pod);
@@ -142,14 +141,11 @@ public static class MemberStatefulSet
 
     static Dictionary<string, string> PodAnnotations(StoreCluster cluster, string render)
     {
-        var annotations = new Dictionary<string, string>
-        {
-            [Annotations.Render] = render,
-            // What these volumes hold can be made again: the cluster autoscaler may remove the node.
-            ["cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"] = cluster.Spec.Backup is null
-                ? "tmp"
-                : $"tmp,{AgentContainer.Scratch}",
-        };
+        var annotations = new Dictionary<string, string> { [Annotations.Render] = render };
+        if (cluster.GetAnnotation(Annotations.RestartedAt) is { } restart)
+            annotations[Annotations.ClusterRestartedAt] = restart;
+        if (cluster.Spec.Backup is not null)
+            annotations["cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"] = AgentContainer.Scratch;
         if (cluster.Spec.Monitoring.Mode != MonitoringSpec.Annotations)
             return annotations;
         annotations["prometheus.io/scrape"] = "true";
@@ -184,12 +180,7 @@ public static class MemberStatefulSet
                 Container(cluster, image),
                 .. AgentContainer.Build(cluster, image) is { } agent ? [agent] : Array.Empty<V1Container>(),
             ],
-            Volumes =
-            [
-                new V1Volume { Name = "tmp", EmptyDir = new V1EmptyDirVolumeSource() },
-                .. MemberTls.SharedVolumes(cluster.Spec),
-                .. AgentContainer.Volumes(cluster),
-            ],
+            Volumes = [.. MemberTls.SharedVolumes(cluster.Spec), .. AgentContainer.Volumes(cluster)],
         };
     }
 
@@ -234,7 +225,6 @@ public static class MemberStatefulSet
             VolumeMounts =
             [
                 new V1VolumeMount { Name = "data", MountPath = "/data" },
-                new V1VolumeMount { Name = "tmp", MountPath = "/tmp" },
                 .. TlsSides.All.Select(MemberTls.Mount),
             ],
         };

@@ -41,15 +41,32 @@ public static class Annotations
     /// <summary>On a StoreCluster: MEMBER@TERM. See <see cref="LeaderTransfer"/>.</summary>
     public const string TransferLeader = "storecluster.io/transfer-leader";
 
-    /// <summary>The annotations of a StoreCluster that the operator reads.</summary>
-    public static readonly IReadOnlyList<string> Requests = [ReplaceMember, TransferLeader];
-
-    /// <summary>Fingerprint of the object as it was last applied: a change of it is what makes the operator apply
-    /// again.</summary>
+    /// <summary>Fingerprint of the object as it was last rendered.</summary>
     public const string Applied = "storecluster.io/applied";
 
+    /// <summary>Fingerprint of the object as the API server stored it. See <see cref="Drift"/>.</summary>
+    public const string Checksum = "storecluster.io/checksum";
+
+    /// <summary>The labels and annotations that the operator sets, on the object or in its pod template.</summary>
+    public const string ManagedKeys = "storecluster.io/managed-keys";
+
+    /// <summary>On a StatefulSet: earlier revisions that need no restart. See <see cref="PodRevision"/>.</summary>
+    public const string AcceptedRevisions = "storecluster.io/accepted-revisions";
+
+    /// <summary>Requests a restart: on a StoreCluster, or in a pod template by kubectl rollout restart.</summary>
+    public const string RestartedAt = "kubectl.kubernetes.io/restartedAt";
+
+    /// <summary>On a pod: the StoreCluster's <see cref="RestartedAt"/> when the pod was created.</summary>
+    public const string ClusterRestartedAt = "storecluster.io/restarted-at";
+
     /// <summary>The annotations of a StoreCluster that the operator reads.</summary>
-    public static readonly IReadOnlyList<string> Requests = [ConfirmCARotation];
+    public static readonly IReadOnlyList<string> Requests =
+    [
+        ConfirmCARotation,
+        ReplaceMember,
+        RestartedAt,
+        TransferLeader,
+    ];
 
     /// <summary>On a StatefulSet: <c>form</c>, <c>join</c> or <c>sealed</c>. See <see cref="Ticket"/>.</summary>
     public const string Ticket = "storecluster.io/ticket";
@@ -133,6 +150,9 @@ public static class Labels
             [ManagedBy] = Operator,
             [Cluster] = cluster,
         };
+
+    public static Dictionary<string, string> OfMember(MemberName member) =>
+        new(OfCluster(member.Cluster)) { [Member] = member.ToString() };
 
     /// <summary>On a volume claim, which may outlive its StoreCluster and then has no owner. Argo CD takes
     /// app.kubernetes.io/instance for the

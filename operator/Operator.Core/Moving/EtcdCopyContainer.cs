@@ -59,7 +59,6 @@ public static class EtcdCopyContainer
             VolumeMounts =
             [
                 new V1VolumeMount { Name = "data", MountPath = "/data" },
-                new V1VolumeMount { Name = "tmp", MountPath = "/tmp" },
                 Mount(Told, ToldFolder),
                 .. etcd.CredentialsSecret is null
                     ? Array.Empty<V1VolumeMount>()

@@ -217,8 +217,7 @@ public sealed record ClusterView
 
     /// <summary>An object of this name that some other owner made is never touched.</summary>
     public bool Owns(IKubernetesObject<V1ObjectMeta> child) =>
-        child.Metadata.OwnerReferences?.Any(owner => owner.Controller == true && owner.Uid == Cluster.Metadata.Uid)
-        == true;
+        child.Metadata.OwnerReferences?.Any(owner => owner.Uid == Cluster.Metadata.Uid) == true;
 
     /// <summary>Somebody else is its owner: an earlier StoreCluster of this name whose things are being collected, or
     /// anybody.</summary>

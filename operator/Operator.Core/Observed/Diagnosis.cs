@@ -28,20 +28,31 @@ public sealed record MemberHealth(MemberName Name, Health Health)
 
     /// <summary>Names the template that its StatefulSet has, which is older than the wanted one until its turn has come
     /// (<see cref="TemplateTurn"/>).</summary>
-    public string? Held => Render(Set?.Spec.Template.Metadata);
+    public string? Held => Annotation(Set?.Spec.Template.Metadata, Annotations.Render);
 
     /// <summary>Names the template that its pod was made from.</summary>
-    public string? Running => Render(Pod?.Metadata);
+    public string? Running => Annotation(Pod?.Metadata, Annotations.Render);
 
     /// <summary>A pod that is made now is made from what is wanted.</summary>
     public bool HasWantedTemplate => Set is not null && (Wanted is null || Held == Wanted);
 
-    /// <summary>A pod that was made from another template than the wanted one. What the ticket says does not count: see
-    /// <see cref="Ticket"/>.</summary>
+    /// <summary>The StoreCluster's <see cref="Annotations.RestartedAt"/>.</summary>
+    public string? RestartedAt { get; init; }
+
+    /// <summary>Its pod has to be replaced. A different <see cref="Ticket"/> does not count.</summary>
     public bool Outdated =>
         Set is not null
-        && Running is { } running
-        && (((Wanted ?? Held) is { } wanted && running != wanted) || HasFormerAddress);
+        && Pod is not null
+        && (Running != (Wanted ?? Held) || HasFormerAddress || IsRestartRequested || HasForeignPod);
+
+    public bool IsRestartRequested =>
+        Predates(Annotations.ClusterRestartedAt, RestartedAt)
+        || Predates(Annotations.RestartedAt, Annotation(Set?.Spec.Template.Metadata, Annotations.RestartedAt));
+
+    public bool HasForeignPod => Set is not null && Pod is not null && PodRevision.IsForeign(Set, Pod);
+
+    bool Predates(string annotation, string? request) =>
+        request is not null && Pod is not null && Pod.GetAnnotation(annotation) != request;
 
     /// <summary>Its pod was made from what Velero brought from another namespace, with addresses of that
     /// one.</summary>
@@ -49,10 +60,8 @@ public sealed record MemberHealth(MemberName Name, Health Health)
         MemberStatefulSet.PeerUrlOf(Pod?.Spec) is { } address
         && address != MemberStatefulSet.PeerUrlOf(Set?.Spec.Template.Spec);
 
-    internal static string? Render(V1ObjectMeta? metadata) =>
-        metadata?.Annotations is { } annotations && annotations.TryGetValue(Annotations.Render, out var render)
-            ? render
-            : null;
+    static string? Annotation(V1ObjectMeta? metadata, string name) =>
+        metadata?.Annotations is { } annotations && annotations.TryGetValue(name, out var value) ? value : null;
 }
 
 /// <summary>The view, judged: what the rules and the report read.</summary>
@@ -164,6 +173,7 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
             Listed = listed,
             Report = report,
             Refusal = refusal,
+            RestartedAt = view.Cluster.GetAnnotation(Annotations.RestartedAt),
         };
     }
 
@@ -191,23 +201,6 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
         if (set.Spec.Replicas == 0)
             return new Health(MemberState.NotReady, Reason.Suspended, $"member {name} is suspended");
         var health = PodHealth.Of(pod, name);
-        if (
-            health.Reason == Reason.Unschedulable
-            && view.Claims.FirstOrDefault(claim => claim.Metadata.Name == name.Claim)
-                is { Status.Phase: "Pending" } unbound
-        )
-        {
-            var storageClass = unbound.Spec?.StorageClassName is { } named
-                ? $"StorageClass {named}"
-                : "the default StorageClass";
-            return new Health(
-                MemberState.Starting,
-                Reason.VolumePending,
-                $"volume claim {unbound.Metadata.Name} has no volume yet; {storageClass} has to exist and"
-                    + $" provide one ({health.Message})"
-            );
-        }
-
         if (
             health.Reason == Reason.Unschedulable
             && view.Homes.GetValueOrDefault(name.Claim) is VolumeHome.Unknown unknown

@@ -114,7 +114,8 @@ public static class PodHealth
             return new Health(
                 MemberState.Starting,
                 Reason.Unschedulable,
-                $"pod {member.Pod} cannot be scheduled: {unscheduled.Message}"
+                $"pod {member.Pod} cannot be scheduled. Provide a node and a volume that fit, or revert the last change"
+                    + $" of the spec. The scheduler reports: {unscheduled.Message}"
             );
         if (Conditions.Find(pod, "Ready")?.Status == "True")
             return new Health(MemberState.Ready);

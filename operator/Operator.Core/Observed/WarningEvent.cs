@@ -46,7 +46,7 @@ public sealed record WarningEvent(string Uid, string EventReason, string Message
                 said.Contains("exceeded quota", StringComparison.Ordinal) ? Reason.QuotaExceeded : Reason.PodRejected,
                 $"StatefulSet {member} cannot make pod {member.Pod}: {said}"
             ),
-            Reason.VolumePending
+            Reason.Unschedulable
             or Reason.Starting
                 when claim is { Status.Phase: "Pending" } && Of(all, claim, "ProvisioningFailed") is { } said =>
                 new Health(

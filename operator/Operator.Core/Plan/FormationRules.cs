@@ -252,7 +252,7 @@ static class FormationRules
         var rendered = WantedStatefulSet.Member(view, seed.Name, Ticket.Form(seed.Name, view.Namespace), seed.Set);
         if (
             seed is { HasWantedTemplate: false, Pod.Metadata.DeletionTimestamp: null }
-            && PodTrial.Of(view, rendered) is { } tried
+            && PodTrial.Of(view, seed, rendered) is { } tried
         )
             return tried is Decision.Decline refused ? new Decision.Halt(refused.Reason, refused.Message) : tried;
         if (!AppliedMark.IsCurrent(seed.Set, rendered) || !seed.HasWantedTemplate)

@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>Rules that make Kubernetes objects, and apply them again when they would be rendered differently.</summary>
+/// <summary>Rules that create child objects, and update those that have drifted or are rendered differently.</summary>
 static class ObjectRules
 {
     public static Decision Services(Diagnosis diagnosis)
@@ -44,9 +44,8 @@ static class ObjectRules
             : new Decision.Act(new Step.DeleteBudget(unwanted.Metadata.Name, unwanted.Metadata.Uid));
     }
 
-    /// <summary>Makes what is missing, and patches what this operator would now render differently (see
-    /// <see cref="AppliedMark"/>): an edit by hand stays until then. No pod is restarted by it, and a template that
-    /// needs a restart is left to who restarts the pod (<see cref="TemplateTurn"/>).</summary>
+    /// <summary>Restarts no pod. A template that needs a restart waits for the member's turn
+    /// (<see cref="TemplateTurn"/>).</summary>
     public static Decision StatefulSets(Diagnosis diagnosis) =>
         diagnosis.View.First(
             diagnosis.Members.Select(member => Keep(diagnosis, member)).OfType<Decision.Act>().Select(act => act.Step)
@@ -65,7 +64,11 @@ static class ObjectRules
         )
             return null;
         var ticket = member.Set is null ? MissingTicket(view, member) : WantedStatefulSet.TicketOf(view, member);
-        if (ticket is null || TemplateTurn.IsAwaited(diagnosis, member, ticket))
+        if (ticket is null)
+            return null;
+        if (member is { Set: { } held, HasWantedTemplate: false } && Drift.IsOn(held))
+            return Keep(TemplateTurn.Previous(diagnosis, member, ticket), view.StatefulSets);
+        if (TemplateTurn.IsAwaited(diagnosis, member, ticket))
             return null;
         var rendered = member.Set is null
             ? TemplateTurn.Again(diagnosis, member, ticket)
@@ -76,7 +79,7 @@ static class ObjectRules
         return
             member is { Set: { } set, Pod: not null, HasWantedTemplate: false }
             && Ticket.Of(set) == ticket
-            && PodTrial.Of(view, rendered) is { } tried
+            && PodTrial.Of(view, member, rendered) is { } tried
             ? tried
             : apply;
     }
@@ -106,27 +109,40 @@ static class ObjectRules
             null => null,
         };
 
-    /// <summary>Gives members' volume claims and pods back the labels that somebody took away. Without them no volume
-    /// is marked when its member leaves, and no Service leads to the pod.</summary>
+    /// <summary>Restores the operator's labels on PVCs, pods and Secrets, which it does not write as a whole. Without
+    /// them no volume is marked when its member leaves, and no Service leads to the pod.</summary>
     public static Decision Relabel(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        static Step.Inherit Give(string kind, V1ObjectMeta metadata, Dictionary<string, string> labels) =>
-            new(
-                kind,
-                metadata.Name,
-                metadata.Uid,
-                labels.ToDictionary(label => label.Key, label => (string?)label.Value),
-                new Dictionary<string, string?>()
-            );
+        static Step.Inherit? Restore(string kind, V1ObjectMeta metadata, Dictionary<string, string> labels) =>
+            metadata.DeletionTimestamp is null
+            && labels.Except(metadata.Labels?.AsEnumerable() ?? []).ToList() is [_, ..] lost
+                ? new(
+                    kind,
+                    metadata.Name,
+                    metadata.Uid,
+                    lost.ToDictionary(label => label.Key, label => (string?)label.Value),
+                    new Dictionary<string, string?>()
+                )
+                {
+                    IsDrift = true,
+                }
+                : null;
         var claims =
-            from claim in view.UnlabelledClaims
-            where claim.Metadata.DeletionTimestamp is null && DataMark.Of(claim)?.Token == view.Status.ClusterToken
+            from claim in view.UnlabelledClaims.Concat(diagnosis.Members.Select(member => member.Claim))
+            where claim is not null && DataMark.Of(claim)?.Token == view.Status.ClusterToken
             let member = Numbers.OfClaim(view.Name, claim.Metadata.Name)
             where member is not null
-            select Give("PersistentVolumeClaim", claim.Metadata, Labels.OfClaim(member.Value));
-        var pods = view.UnlabelledPods.Select(pod => Give("Pod", pod.Metadata, Labels.OfCluster(view.Name)));
-        return view.First(claims.Concat(pods)) ?? Decision.NothingToDo;
+            select Restore("PersistentVolumeClaim", claim.Metadata, Labels.OfClaim(member.Value));
+        var pods =
+            from pod in view.UnlabelledPods.Concat(view.Pods)
+            let member = MemberName.OfPod(view.Name, pod.Metadata.Name)
+            where member is not null
+            select Restore("Pod", pod.Metadata, Labels.OfMember(member.Value));
+        var secrets = view
+            .Secrets.Where(view.Manages)
+            .Select(secret => Restore("Secret", secret.Metadata, Labels.OfSecret(view.Name, secret.Name())));
+        return view.First(claims.Concat(pods).Concat(secrets).OfType<Step>()) ?? Decision.NothingToDo;
     }
 
     /// <summary>Volumes go with the StoreCluster where spec.storage.retentionPolicy.whenDeleted says so, also those of
@@ -216,6 +232,6 @@ static class ObjectRules
         var there = live.FirstOrDefault(item => item.Metadata.Name == rendered.Metadata.Name);
         return there is not null && AppliedMark.IsCurrent(there, rendered)
             ? null
-            : new Decision.Act(new Step.Apply(rendered));
+            : new Decision.Act(new Step.Apply(rendered) { Found = there is null ? null : Drift.Checksum(there) });
     }
 }

@@ -3,30 +3,48 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>What Kubernetes said when it was asked whether it would make a pod of a template.</summary>
-/// <remarks>A StatefulSet takes any template, and only its pod is looked at:
-///   1. a container without an image is added to spec.podTemplate;
-///   2. the first member's pod is deleted, and no other is made in its place.
-/// So it is asked before a pod is deleted, and nobody is restarted for what it refuses.</remarks>
-/// <param name="Template">As <see cref="Annotations.Render"/> names it.</param>
-/// <param name="Refusal">Null when it would make the pod.</param>
-public sealed record PodTrial(string Template, string? Refusal, DateTime At)
+/// <summary>Whether Kubernetes would admit a member's new pod. A StatefulSet accepts any template, so this is checked
+/// before the old pod is deleted.</summary>
+/// <param name="Template">As in <see cref="Annotations.Render"/>.</param>
+/// <param name="Refusal">Null if the pod would be admitted.</param>
+public sealed record PodTrial(string Template, Decision.Decline? Refusal, DateTime At)
 {
-    /// <summary>What was missing may be there now, a ServiceAccount, say; or the other way round.</summary>
-    static readonly TimeSpan AskAgain = TimeSpan.FromSeconds(30);
+    /// <summary>A missing ServiceAccount may have been created since, or a quota raised.</summary>
+    static readonly TimeSpan Validity = TimeSpan.FromSeconds(30);
 
-    /// <summary>Null when a pod of this StatefulSet may be deleted for its template.</summary>
-    internal static Decision? Of(ClusterView view, V1StatefulSet rendered)
+    /// <summary>The uid of the old pod where a quota makes the result depend on it; null otherwise.</summary>
+    public string? Replaces { get; init; }
+
+    /// <summary>Null if the member's pod may be replaced by one of this StatefulSet.</summary>
+    internal static Decision? Of(ClusterView view, MemberHealth member, V1StatefulSet rendered)
     {
-        var template = rendered.Spec.Template.Metadata.Annotations[Annotations.Render];
-        if (view.Trial is not { } trial || trial.Template != template || view.ObservedAt - trial.At >= AskAgain)
-            return new Decision.Act(new Step.TryPod(Pod(rendered), template));
-        return trial.Refusal is { } refusal
-            ? new Decision.Decline(
-                Reason.PodRejected,
-                $"Kubernetes refuses pods of the new template, so nobody is restarted: {refusal}"
-            )
-            : null;
+        var (template, old) = (rendered.Spec.Template.Metadata.Annotations[Annotations.Render], member.Pod!);
+        return
+            view.Trial is { } trial
+            && trial.Template == template
+            && (trial.Replaces ?? old.Uid()) == old.Uid()
+            && view.ObservedAt - trial.At < Validity
+            ? trial.Refusal
+            : new Decision.Act(new Step.TryPod(Pod(rendered), template, Admitted(member, Pod(rendered).Spec), old));
+    }
+
+    /// <summary>Adds what admission added to the old pod: injected containers, the default priority class and the
+    /// runtime's overhead. Injected containers can be identified only while the old template exists.</summary>
+    static V1PodSpec Admitted(MemberHealth member, V1PodSpec spec)
+    {
+        var (old, template) = (member.Pod!.Spec, member.Set!.Spec.Template.Spec);
+        IEnumerable<V1Container> Injected(Func<V1PodSpec, IList<V1Container>?> list) =>
+            member.Held == member.Running
+                ? (list(old) ?? []).ExceptBy(
+                    (list(template) ?? []).Concat(list(spec) ?? []).Select(own => own.Name),
+                    one => one.Name
+                )
+                : [];
+        spec.Containers = [.. spec.Containers, .. Injected(pod => pod.Containers)];
+        spec.InitContainers = [.. Injected(pod => pod.InitContainers), .. spec.InitContainers ?? []];
+        spec.PriorityClassName ??= template.PriorityClassName is null ? old.PriorityClassName : null;
+        spec.Overhead ??= spec.RuntimeClassName == old.RuntimeClassName ? old.Overhead : null;
+        return spec;
     }
 
     /// <summary>As the StatefulSet's controller would make it.</summary>

@@ -129,7 +129,7 @@ static class RepairRules
     }
 
     static Decision.Act? Give(Diagnosis diagnosis, MemberHealth member, Ticket ticket) =>
-        member.Set is null || Ticket.Of(member.Set) != ticket
+        member.Set is null || Ticket.Of(member.Set) != ticket || Drift.IsOn(member.Set)
             ? new Decision.Act(
                 new Step.Apply(WantedStatefulSet.Member(diagnosis.View, member.Name, ticket, member.Set))
             )

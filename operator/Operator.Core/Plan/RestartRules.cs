@@ -1,3 +1,5 @@
+using k8s.Models;
+
 namespace Operator.Core;
 
 /// <summary>Bringing pods up to the wanted template.</summary>
@@ -11,19 +13,32 @@ static class RestartRules
     {
         if (Rollout.Correct(diagnosis) is { } correct)
             return correct;
-        var stuck = diagnosis.Members.FirstOrDefault(member =>
-            member is { Outdated: true, Pod.Metadata.DeletionTimestamp: null }
-            && member.Health.State != MemberState.Leaving
-            // No template helps an empty disk, and one that does not start would hide it from who replaces the member.
-            && member.Loss?.Reason != Reason.DiskLost
-            && PodHealth.IsStuck(member.Pod, member.Name, diagnosis.View.ObservedAt)
-            && CanBeSpared(diagnosis, member)
-            && TemplateTurn.MayHelp(diagnosis, member)
-        );
-        return stuck is null
-            ? Decision.NothingToDo
-            : TemplateTurn.Restart(diagnosis, stuck, "it runs an older template and is stuck");
+        var stuck = diagnosis
+            .Members.Where(member =>
+                member is { Outdated: true, Pod.Metadata.DeletionTimestamp: null }
+                && member.Health.State != MemberState.Leaving
+                && PodHealth.IsStuck(member.Pod, member.Name, diagnosis.View.ObservedAt)
+                && CanBeSpared(diagnosis, member)
+            )
+            .ToList();
+        // Its StatefulSet has been restored, possibly to a template that is held back. That one is what it needs.
+        if (stuck.Find(member => member.HasForeignPod && VolumeRules.LostWithPod(member) is null) is { Pod: { } pod })
+            return new Decision.Act(
+                new Step.DeletePod(pod.Name(), pod.Uid(), "its template was edited, and it is stuck")
+            );
+        // No template helps an empty disk, and one that does not start would hide it from the Heal rule.
+        return
+            stuck.Find(member => member.Loss?.Reason != Reason.DiskLost && TemplateTurn.MayHelp(diagnosis, member))
+                is { } old
+            ? TemplateTurn.Restart(diagnosis, old, "it runs an older template and is stuck")
+            : Decision.NothingToDo;
     }
+
+    /// <summary>The StoreCluster's restart request, once every member has restarted for it and is ready.</summary>
+    public static string? Completed(Diagnosis diagnosis) =>
+        diagnosis.View.Formed && diagnosis.Members.All(member => member is { Ready: true, IsRestartRequested: false })
+            ? diagnosis.View.Cluster.GetAnnotation(Annotations.RestartedAt)
+            : null;
 
     /// <summary>It takes no part in a serving quorum (this rule stands above Quorum: the member list may be unread), or
     /// the others are one without it.</summary>
@@ -77,7 +92,11 @@ static class RestartRules
             && MembershipRules.HandOver(diagnosis, next) is { } handOver
         )
             return new Decision.Act(handOver);
-        return TemplateTurn.Restart(diagnosis, next, "it runs an older template");
+        return TemplateTurn.Restart(
+            diagnosis,
+            next,
+            next.IsRestartRequested ? "a restart was requested" : "it runs an older template"
+        );
     }
 
     /// <summary>Whoever would come back from another template already comes first. Two of them might be lost together:

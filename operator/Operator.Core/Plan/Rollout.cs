@@ -19,6 +19,9 @@ public static class Rollout
         var view = diagnosis.View;
         var outdated = diagnosis.Members.Any(member => member.Outdated);
         var hasNewImage = HasNewImage(view);
+        // The limit is for what a new operator brings, not for what a user has requested or edited.
+        if (diagnosis.Members.Any(member => member.IsRestartRequested || member.HasForeignPod))
+            return null;
         if (view.HasTurn)
             return hasNewImage ? new Decision.Act(new Step.TakeDefaultImage(view.DefaultImage)) : null;
         // Half of a cluster is not left behind, whoever forgot its turn.

@@ -259,15 +259,19 @@ public abstract partial record Step
 
     public sealed record Apply(IKubernetesObject<V1ObjectMeta> Object) : Step
     {
+        /// <summary>The checksum of the object that it replaces; null if there is none.</summary>
+        public string? Found { get; init; }
+
         /// <summary>A Secret's annotations say when it was made, and that is another time in each pass.</summary>
         public override string Identity() =>
             $"Apply {Object.Kind} {Object.Metadata.Name}"
             + $" {Fingerprint.Of(Object is V1Secret secret ? secret.Data : (object)Object)}";
     }
 
-    /// <summary>Asks Kubernetes whether it would make this pod, and has none made.</summary>
-    /// <param name="Template">Names what it is made from.</param>
-    public sealed record TryPod(V1Pod Pod, string Template) : Step
+    /// <summary>Checks whether Kubernetes would admit this pod in place of the old one.</summary>
+    /// <param name="Template">Identifies the template that it is created from.</param>
+    /// <param name="Admitted">Its spec with what admission is expected to add.</param>
+    public sealed record TryPod(V1Pod Pod, string Template, V1PodSpec Admitted, V1Pod Old) : Step
     {
         public override string ToString() => $"TryPod {Pod.Metadata.Name}";
     }
@@ -308,6 +312,8 @@ public abstract partial record Step
         IReadOnlyDictionary<string, string?> Annotations
     ) : Step
     {
+        public bool IsDrift { get; init; }
+
         public override string Identity() => $"{this} {Fingerprint.Of(new[] { Labels, Annotations })}";
 
         public override string ToString() => $"Inherit {Kind} {Name}";

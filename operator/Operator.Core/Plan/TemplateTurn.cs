@@ -23,15 +23,15 @@ static class TemplateTurn
             return new Decision.Decline(Reason.VolumeDeleting, $"{lost}, so it is not restarted");
         if (CertificateRules.Unmountable(diagnosis, member) is { } flaw)
             return new Decision.Decline(flaw.Reason, flaw.Message);
-        if (member.HasWantedTemplate)
-            return new Decision.Act(new Step.DeletePod(member.Pod!.Metadata.Name, member.Pod.Metadata.Uid, why));
         var rendered = WantedStatefulSet.Member(
             diagnosis.View,
             member.Name,
             WantedStatefulSet.TicketOf(diagnosis.View, member),
             member.Set
         );
-        return PodTrial.Of(diagnosis.View, rendered) ?? new Decision.Act(new Step.Apply(rendered));
+        return PodTrial.Of(diagnosis.View, member, rendered)
+            ?? ObjectRules.Keep(rendered, [member.Set!])
+            ?? new Decision.Act(new Step.DeletePod(member.Pod!.Metadata.Name, member.Pod.Metadata.Uid, why));
     }
 
     /// <summary>Whether a StatefulSet keeps its template, and everything else that it was made with, until somebody
@@ -57,6 +57,13 @@ static class TemplateTurn
         && !diagnosis.Members.Any(other => other is { HasWantedTemplate: true, Outdated: false, Ready: true })
             ? WantedStatefulSet.Former(diagnosis.View, member.Name, ticket, set: null)
             : WantedStatefulSet.Member(diagnosis.View, member.Name, ticket, set: null);
+
+    /// <summary>For a StatefulSet that has drifted while it waits for its turn: the template from which all members
+    /// last served, so that correcting drift does not spread an update that is failing.</summary>
+    public static V1StatefulSet Previous(Diagnosis diagnosis, MemberHealth member, Ticket ticket) =>
+        Rollback.Former(diagnosis.View, member.Wanted) is not null && member.Running != member.Wanted
+            ? WantedStatefulSet.Former(diagnosis.View, member.Name, ticket, member.Set)
+            : WantedStatefulSet.Member(diagnosis.View, member.Name, ticket, member.Set);
 
     /// <summary>A StatefulSet that is there. One that was made from what all served from last keeps that while its
     /// ticket changes; any other template can only be made from the spec as it is now.</summary>

@@ -146,7 +146,7 @@ static class VolumeRules
         joining.Claim is null
         || joining.Health is { Reason: Reason.ProvisioningFailed }
         || (
-            joining.Health.Reason is Reason.Unschedulable or Reason.VolumePending
+            joining.Health.Reason is Reason.Unschedulable
             && NoDisk.Any(words => joining.Health.Message.Contains(words, StringComparison.Ordinal))
         );
 

@@ -1,10 +1,12 @@
 namespace Operator.Core;
 
-/// <summary>True when a quorum answered in this very pass: the member list was read linearizably.</summary>
+/// <summary>True when a quorum served a linearizable read in this reconcile, and the Service leads to it.</summary>
 static class AvailableCondition
 {
     public static ConditionValue Judge(Diagnosis diagnosis)
     {
+        if (diagnosis.View.Membership is not null && ClientService.Outage(diagnosis.View) is { } outage)
+            return new ConditionValue("False", Reason.NoEndpoints, outage);
         if (diagnosis.View.Membership is not null)
             return new ConditionValue(
                 "True",

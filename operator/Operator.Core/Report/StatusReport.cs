@@ -41,6 +41,7 @@ public static class StatusReport
                     : Told.Middle(view.Reports.Values.Select(report => (long)report.Term)),
             Leader = diagnosis.Leader?.Name.ToString(),
             Version = view.Reports.Values.Select(report => report.Version).Min(VersionOrder.Instance),
+            RestartedAt = RestartRules.Completed(diagnosis) ?? view.Status.RestartedAt,
             Endpoints = Connection.Endpoints(view),
             ClientSecretName = Connection.SecretName(view),
             Members = [.. diagnosis.Members.Take(Membership.MembersMost).Select(member => Member(view, member))],

@@ -176,12 +176,17 @@ public sealed class ControlPlane : IAsyncLifetime
         UntilAsync(what, async () => await holds() ? null : "", seconds);
 
     /// <param name="lacking">Null when it has come about; else what to say if it does not.</param>
-    internal static async Task UntilAsync(string what, Func<Task<string?>> lacking, int seconds = 300)
+    internal static async Task UntilAsync(
+        string what,
+        Func<Task<string?>> lacking,
+        int seconds = 300,
+        int pauseMilliseconds = 100
+    )
     {
         for (
             var deadline = DateTime.UtcNow.AddSeconds(seconds);
             await lacking() is { } lacks;
-            await Task.Delay(100, TestContext.Current.CancellationToken)
+            await Task.Delay(pauseMilliseconds, TestContext.Current.CancellationToken)
         )
             Assert.True(DateTime.UtcNow < deadline, $"not within {seconds} s: {what}\n{lacks}");
     }

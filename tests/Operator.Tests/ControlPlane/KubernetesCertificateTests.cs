@@ -153,7 +153,7 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
             [.. certificate.Spec.DnsNames ?? [], .. certificate.Spec.IpAddresses ?? []]
         );
         secret.Metadata.NamespaceProperty = plane.Namespace;
-        secret.Metadata.Labels = new Dictionary<string, string>(certificate.Spec.SecretTemplate.Labels);
+        secret.Metadata.Labels = new Dictionary<string, string>(certificate.Spec.SecretTemplate!.Labels!);
         secret.Metadata.Annotations = new Dictionary<string, string>
         {
             [ManagedCertificates.NameAnnotation] = certificate.Metadata.Name,

@@ -303,7 +303,7 @@ public sealed class RestorationTests
             })
             .View();
         Assert.Contains(
-            "data-orders-4-0 has no volume yet",
+            "orders-4-0 cannot be scheduled",
             RestoredCondition.Judge(Diagnosis.Of(view))!.Value.Message,
             StringComparison.Ordinal
         );

@@ -306,20 +306,6 @@ public sealed class TemplateTurnTests
     }
 
     [Fact]
-    public void What_somebody_edited_stays()
-    {
-        var world = Serving(null, null, null);
-        static ClusterView Edited(ClusterView view)
-        {
-            foreach (var set in view.StatefulSets)
-                set.Spec.Template.Spec.Containers[0].Image = "localhost/store:by-hand";
-            return view;
-        }
-
-        Assert.Null(Planner.Decide(Diagnosis.Of(Edited(world.View()))).Step);
-    }
-
-    [Fact]
     public void Pods_are_judged_by_what_is_wanted_and_not_by_their_template()
     {
         var diagnosis = Diagnosis.Of(Serving(Old, Old, null).View());

@@ -167,7 +167,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public void A_volume_that_nobody_provides_is_named()
+    public void The_scheduler_explains_a_pending_pod_whose_PVC_is_unbound()
     {
         var status = Report(
             new World()
@@ -180,12 +180,12 @@ public sealed class StatusTests
                     {
                         Type = "PodScheduled",
                         Status = "False",
-                        Message = "pod has unbound immediate PersistentVolumeClaims",
+                        Message = "3 node(s) didn't match pod anti-affinity rules",
                     };
                 })
         );
-        Assert.Equal(Reason.VolumePending, status.Members!.Single(member => member.Name == "orders-3").Reason);
-        Assert.Contains("StorageClass", Of(status, "Ready").Message, StringComparison.Ordinal);
+        Assert.Equal(Reason.Unschedulable, status.Members!.Single(member => member.Name == "orders-3").Reason);
+        Assert.EndsWith("anti-affinity rules", Of(status, "Ready").Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -88,6 +88,7 @@ public sealed class ExecutorTests
             members,
             new AuthExecutor(api, members, users, new AuthObserver(api, users, tokens), tokens),
             tokens,
+            new EventRecorder(api, "test", time, NullLogger.Instance),
             fence
         );
         var view = new World().Formed(1).View();

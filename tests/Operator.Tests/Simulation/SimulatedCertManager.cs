@@ -68,7 +68,7 @@ sealed class SimulatedCertManager(ObjectTable table, TimeProvider time)
             [.. spec.DnsNames ?? [], .. spec.IpAddresses ?? []]
         );
         secret.Metadata.NamespaceProperty = key.Namespace;
-        secret.Metadata.Labels = new Dictionary<string, string>(spec.SecretTemplate.Labels);
+        secret.Metadata.Labels = new Dictionary<string, string>(spec.SecretTemplate!.Labels!);
         secret.Metadata.Annotations = new Dictionary<string, string>
         {
             [ManagedCertificates.NameAnnotation] = key.Name,

@@ -29,6 +29,9 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     /// <summary>StorageClasses that somebody has named and nobody made.</summary>
     public HashSet<string> MissingClasses { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>StorageClasses that provide a volume only once its pod is scheduled.</summary>
+    public HashSet<string> WaitingClasses { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Pods whose store ends by itself some seconds after each start.</summary>
     public HashSet<string> Crashing { get; } = new(StringComparer.Ordinal);
 
@@ -83,7 +86,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     {
         CollectGarbage();
         foreach (var set in table.List("statefulsets"))
-            Sync(set);
+            Sync(Observe(set));
         foreach (var pod in table.List(Pods))
             Run(pod);
         Balance();
@@ -119,6 +122,21 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             )
                 table.Delete(plural, ObjectTable.KeyOf(item));
         }
+    }
+
+    /// <summary>Equal templates have the same revision.</summary>
+    JsonObject Observe(JsonObject set)
+    {
+        var generation = (int)set["metadata"]!["generation"]!;
+        if ((int?)set["status"]?["observedGeneration"] == generation)
+            return set;
+        var observed = (JsonObject)set.DeepClone();
+        observed["status"] = new JsonObject
+        {
+            ["observedGeneration"] = generation,
+            ["updateRevision"] = Fingerprint.Of(WorldState.Sorted(set["spec"]!["template"])!.ToJsonString()),
+        };
+        return table.Put("statefulsets", observed);
     }
 
     /// <summary>One pod and its volume for each StatefulSet (all have one replica); a pod that is still going is waited
@@ -158,13 +176,17 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         {
             var template = set["spec"]!["volumeClaimTemplates"]![0]!;
             var asked = table.Create(Claims, Named(claim, template["metadata"]!, template["spec"]!));
-            if ((string?)template["spec"]!["storageClassName"] is { } name && MissingClasses.Contains(name))
+            if (
+                (string?)template["spec"]!["storageClassName"] is { } name
+                && MissingClasses.Union(WaitingClasses).Contains(name)
+            )
             {
                 var pending = (JsonObject)asked.DeepClone();
                 pending["status"] = new JsonObject { ["phase"] = "Pending" };
                 table.Put(Claims, pending);
                 var said = $"storageclass.storage.k8s.io \"{name}\" not found";
-                Complain("PersistentVolumeClaim", asked, "ProvisioningFailed", said);
+                if (MissingClasses.Contains(name))
+                    Complain("PersistentVolumeClaim", asked, "ProvisioningFailed", said);
             }
         }
 
@@ -191,6 +213,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             return;
         }
 
+        made["metadata"]!["labels"]![PodRevision.Label] = set["status"]!["updateRevision"]!.DeepClone();
         made["metadata"]!["ownerReferences"] = new JsonArray(
             new JsonObject
             {

@@ -130,6 +130,7 @@ sealed class SimulatedOperator : IDisposable
                 members,
                 new AuthExecutor(api, members, users, authentication, tokens),
                 tokens,
+                events,
                 fence
             ),
             new StatusWriter(api, caches.Clusters, fence, events, log),

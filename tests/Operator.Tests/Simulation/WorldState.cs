@@ -49,7 +49,11 @@ static class WorldState
         "safetyBackup",
         "aboveRevision",
         "formerClusterID",
+        "updateRevision",
+        PodRevision.Label,
         Annotations.Applied,
+        Annotations.Checksum,
+        Annotations.AcceptedRevisions,
         Annotations.Changed,
         Annotations.Certificates,
     };
@@ -258,7 +262,7 @@ static class WorldState
         }
     }
 
-    static JsonNode? Sorted(JsonNode? node) =>
+    public static JsonNode? Sorted(JsonNode? node) =>
         node switch
         {
             JsonObject item => new JsonObject(

@@ -2,7 +2,9 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    storecluster.io/applied: "5484440d9ba3897d"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "5e6f0dee3530458a"
+    storecluster.io/checksum: "3cfaf339db6d19c6"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -40,7 +42,9 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    storecluster.io/applied: ebe3f9a2d3300801
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: c6e562b4c3cd4196
+    storecluster.io/checksum: ce22600a3c68ffd5
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -69,7 +73,9 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   annotations:
-    storecluster.io/applied: "1d5cb19b6c0ef54f"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "9a8644b6b1a91fae"
+    storecluster.io/checksum: "95b2c967360a860a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -144,7 +150,9 @@ metadata:
     storecluster.io/ticket: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "9cdbf0886882619c"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
+    storecluster.io/applied: "6ae8eafb9be1891a"
+    storecluster.io/checksum: "42ae16bfc2c350e3"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -171,8 +179,8 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: d148a0534daa3f95
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp,backup-scratch
+        storecluster.io/render: "6c7fce240a4ddfc5"
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -268,8 +276,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
@@ -343,8 +349,6 @@ spec:
           volumeMounts:
             - mountPath: /scratch
               name: backup-scratch
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/backup/credentials
               name: backup-credentials
               readOnly: true
@@ -375,8 +379,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir: {}
-          name: tmp
         - emptyDir:
             sizeLimit: "85899345920"
           name: backup-scratch
@@ -457,7 +459,9 @@ metadata:
     storecluster.io/ticket: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: e6c767b75c9fc15c
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
+    storecluster.io/applied: "9c1e83dbef3a257e"
+    storecluster.io/checksum: "018a957866ab1e79"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -484,8 +488,8 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: d148a0534daa3f95
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp,backup-scratch
+        storecluster.io/render: "6c7fce240a4ddfc5"
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -581,8 +585,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
@@ -656,8 +658,6 @@ spec:
           volumeMounts:
             - mountPath: /scratch
               name: backup-scratch
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/backup/credentials
               name: backup-credentials
               readOnly: true
@@ -688,8 +688,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir: {}
-          name: tmp
         - emptyDir:
             sizeLimit: "85899345920"
           name: backup-scratch

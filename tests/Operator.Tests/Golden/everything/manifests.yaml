@@ -2,7 +2,9 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    storecluster.io/applied: "5484440d9ba3897d"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "5e6f0dee3530458a"
+    storecluster.io/checksum: "3cfaf339db6d19c6"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -41,7 +43,9 @@ kind: Service
 metadata:
   annotations:
     cloud.example/internal: "true"
-    storecluster.io/applied: "43114a11522c1e36"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cloud.example/internal storecluster.io/cluster team
+    storecluster.io/applied: "7590e2301d854f1f"
+    storecluster.io/checksum: "2bb38375de84fffa"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -72,7 +76,9 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   annotations:
-    storecluster.io/applied: e9e383b5f7603d02
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: c44e6131ebf904ab
+    storecluster.io/checksum: "54797d19f276f4e1"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -124,7 +130,9 @@ metadata:
     storecluster.io/ticket: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "53d10b597a7639f7"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
+    storecluster.io/applied: "7515cef9c8704837"
+    storecluster.io/checksum: ecdc3f21472d413f
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -151,8 +159,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "0147d55d52264ddd"
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        storecluster.io/render: "65599b3aa11313a9"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -272,8 +279,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
@@ -319,8 +324,6 @@ spec:
           topologyKey: example.com/zone
           whenUnsatisfiable: DoNotSchedule
       volumes:
-        - emptyDir: {}
-          name: tmp
         - name: tls-client
           secret:
             defaultMode: 288
@@ -373,7 +376,9 @@ metadata:
     storecluster.io/ticket: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "1c50bc787a077fa9"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
+    storecluster.io/applied: "43b7a703dd0c37c9"
+    storecluster.io/checksum: d6f9621474375c6d
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -400,8 +405,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "0147d55d52264ddd"
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        storecluster.io/render: "65599b3aa11313a9"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -521,8 +525,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
@@ -568,8 +570,6 @@ spec:
           topologyKey: example.com/zone
           whenUnsatisfiable: DoNotSchedule
       volumes:
-        - emptyDir: {}
-          name: tmp
         - name: tls-client
           secret:
             defaultMode: 288

@@ -2,7 +2,9 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    storecluster.io/applied: "5484440d9ba3897d"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "5e6f0dee3530458a"
+    storecluster.io/checksum: "3cfaf339db6d19c6"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -40,7 +42,9 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    storecluster.io/applied: ebe3f9a2d3300801
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: c6e562b4c3cd4196
+    storecluster.io/checksum: ce22600a3c68ffd5
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -69,7 +73,9 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   annotations:
-    storecluster.io/applied: "1d5cb19b6c0ef54f"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "9a8644b6b1a91fae"
+    storecluster.io/checksum: "95b2c967360a860a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -98,7 +104,9 @@ metadata:
     storecluster.io/ticket: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: b1debb2e3ff81eb2
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
+    storecluster.io/applied: "0abf21cc816618c9"
+    storecluster.io/checksum: c6125f9e8f180ef0
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -125,8 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "5fc6701bea1b7a5b"
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        storecluster.io/render: a6342c9bc5aab595
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -222,8 +229,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
@@ -248,8 +253,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir: {}
-          name: tmp
         - name: tls-client
           secret:
             defaultMode: 288
@@ -299,7 +302,9 @@ metadata:
     storecluster.io/ticket: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: ecd129c1128c762e
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
+    storecluster.io/applied: "8abac478fc94a563"
+    storecluster.io/checksum: "076ef45de5c8542a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -326,8 +331,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "5fc6701bea1b7a5b"
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        storecluster.io/render: a6342c9bc5aab595
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -423,8 +427,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
@@ -449,8 +451,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir: {}
-          name: tmp
         - name: tls-client
           secret:
             defaultMode: 288

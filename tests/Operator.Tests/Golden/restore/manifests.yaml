@@ -2,7 +2,9 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    storecluster.io/applied: "5484440d9ba3897d"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "5e6f0dee3530458a"
+    storecluster.io/checksum: "3cfaf339db6d19c6"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -40,7 +42,9 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    storecluster.io/applied: ebe3f9a2d3300801
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: c6e562b4c3cd4196
+    storecluster.io/checksum: ce22600a3c68ffd5
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -69,7 +73,9 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   annotations:
-    storecluster.io/applied: "1d5cb19b6c0ef54f"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "9a8644b6b1a91fae"
+    storecluster.io/checksum: "95b2c967360a860a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -98,7 +104,9 @@ metadata:
     storecluster.io/ticket: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: be7199eff54673dc
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
+    storecluster.io/applied: b33514b050ca13c2
+    storecluster.io/checksum: d7ba627827c3df53
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -125,8 +133,8 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "6cfc3596c97766aa"
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp,backup-scratch
+        storecluster.io/render: "841b37548e52170e"
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -226,8 +234,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
@@ -289,8 +295,6 @@ spec:
           volumeMounts:
             - mountPath: /scratch
               name: backup-scratch
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/backup/volume
               name: backup-volume
             - mountPath: /etc/store/tls/client
@@ -334,8 +338,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/restore/credentials
               name: restore-credentials
               readOnly: true
@@ -359,8 +361,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir: {}
-          name: tmp
         - emptyDir:
             sizeLimit: "34359738368"
           name: backup-scratch
@@ -438,7 +438,9 @@ metadata:
     storecluster.io/ticket: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "81a1b87e2a5c9b4b"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
+    storecluster.io/applied: e4e030c8c77f1137
+    storecluster.io/checksum: "529f965d3e5f95f4"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -465,8 +467,8 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "6cfc3596c97766aa"
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp,backup-scratch
+        storecluster.io/render: "841b37548e52170e"
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -566,8 +568,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
@@ -629,8 +629,6 @@ spec:
           volumeMounts:
             - mountPath: /scratch
               name: backup-scratch
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/backup/volume
               name: backup-volume
             - mountPath: /etc/store/tls/client
@@ -654,8 +652,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir: {}
-          name: tmp
         - emptyDir:
             sizeLimit: "34359738368"
           name: backup-scratch

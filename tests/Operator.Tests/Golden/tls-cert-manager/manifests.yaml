@@ -2,7 +2,9 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    storecluster.io/applied: "5484440d9ba3897d"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "5e6f0dee3530458a"
+    storecluster.io/checksum: "3cfaf339db6d19c6"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -40,7 +42,9 @@ apiVersion: v1
 kind: Service
 metadata:
   annotations:
-    storecluster.io/applied: ebe3f9a2d3300801
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: c6e562b4c3cd4196
+    storecluster.io/checksum: ce22600a3c68ffd5
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -69,7 +73,9 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   annotations:
-    storecluster.io/applied: "1d5cb19b6c0ef54f"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "9a8644b6b1a91fae"
+    storecluster.io/checksum: "95b2c967360a860a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -98,7 +104,9 @@ metadata:
     storecluster.io/ticket: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "0cdfb8edf2628211"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
+    storecluster.io/applied: "8d332cfbcd676661"
+    storecluster.io/checksum: "8756ad295f64a754"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -125,8 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: fb2fce649fdc1de1
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        storecluster.io/render: "2381d3e17ea88977"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -221,8 +228,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
@@ -247,8 +252,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir: {}
-          name: tmp
         - name: tls-client
           secret:
             defaultMode: 288
@@ -298,7 +301,9 @@ metadata:
     storecluster.io/ticket: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/applied: "322c7a829a39d1bb"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
+    storecluster.io/applied: "8b300bc4ca800ab9"
+    storecluster.io/checksum: "923d5443258ee43b"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -325,8 +330,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: fb2fce649fdc1de1
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        storecluster.io/render: "2381d3e17ea88977"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -421,8 +425,6 @@ spec:
           volumeMounts:
             - mountPath: /data
               name: data
-            - mountPath: /tmp
-              name: tmp
             - mountPath: /etc/store/tls/client
               name: tls-client
               readOnly: true
@@ -447,8 +449,6 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - emptyDir: {}
-          name: tmp
         - name: tls-client
           secret:
             defaultMode: 288
@@ -495,7 +495,9 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   annotations:
-    storecluster.io/applied: "97b28100f04b3b5d"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "71f33d291f952f4c"
+    storecluster.io/checksum: "5b4d76511eb68794"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -534,7 +536,9 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   annotations:
-    storecluster.io/applied: "6549b3c82954d7c3"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "9d28a54bfec6e66a"
+    storecluster.io/checksum: "6c79b3b0d45be42d"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -573,7 +577,9 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   annotations:
-    storecluster.io/applied: "273e0252a6c526f8"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: dc959f2d103a2025
+    storecluster.io/checksum: "3b6e18a1555d8b93"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -625,7 +631,9 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   annotations:
-    storecluster.io/applied: "6e5746477907cbf6"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied: "33842cc1ad8b6dfb"
+    storecluster.io/checksum: "70ff3bbd693f58d2"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders

@@ -1,0 +1,242 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using k8s;
+using k8s.Models;
+using Operator.Controller;
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>The operator's process reverts manual edits on a real API server. No pod runs, so the tests write the
+/// status of a bootstrapped cluster themselves.</summary>
+[Collection<ControlPlaneTests>]
+public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutputHelper output)
+{
+    const string Unschedulable = """ "podTemplate": {"spec": {"nodeSelector": {"kubernetes.io/hostname": "none"}}} """;
+
+    static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Every_mutable_field_of_every_child_object_comes_back_and_then_nothing_is_written()
+    {
+        plane.Require();
+        foreach (var file in new[] { "certificates.yaml", "podmonitors.yaml" })
+            await plane.DefineAsync(
+                await File.ReadAllTextAsync(Repository.At("tests", "Operator.Tests", "ControlPlane", file), Stop)
+            );
+        await using (new OperatorProcess("one", plane.Namespace))
+        {
+            await CreateAsync(
+                "issued",
+                """ "tls": {"client": {"issuer": {"certManager": {"issuerRef": {"name": "ca"}}}}} """
+            );
+            await CreateAsync("edited", """ "monitoring": {"mode": "PodMonitor"}, "services": {"members": {}} """);
+            await UntilAsync<V1Service>("edited-1-client");
+            await PatchAsync<V1Service>(
+                "edited-1-client/status",
+                """{"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.7"}]}}}"""
+            );
+            await BootstrapAsync("edited");
+            await UntilAsync<ManagedCertificate>(CertificateNames.Applications("issued"));
+            var kinds = new[]
+            {
+                await EditAllAsync<V1Service>("edited"),
+                await EditAllAsync<V1NetworkPolicy>("edited"),
+                await EditAllAsync<V1PodDisruptionBudget>("edited"),
+                await EditAllAsync<PodMonitor>("edited"),
+                await EditAllAsync<ManagedCertificate>("issued"),
+                await EditAllAsync<V1Secret>("edited"),
+                await EditAllAsync<V1PersistentVolumeClaim>("edited"),
+                await EditAllAsync<V1Pod>("edited"),
+                await EditAllAsync<V1StatefulSet>("edited"),
+            };
+            Assert.All(kinds, reverted => Assert.True(reverted > 0));
+            await AddFieldsAsync();
+        }
+
+        var events = await plane.Client.EventsV1.ListNamespacedEventAsync(plane.Namespace, cancellationToken: Stop);
+        Assert.Contains(events.Items, item =>
+            item is { Reason: "DriftCorrected", Note: "Service edited: restored spec.selector.extra" }
+        );
+        await RequireNoWritesAfterRestartAsync();
+        await DeleteAsync("issued");
+        await DeleteAsync("edited");
+    }
+
+    [Fact]
+    public async Task A_pod_from_an_edited_template_is_replaced_and_so_is_one_whose_StatefulSet_is_restarted()
+    {
+        plane.Require();
+        await using var process = new OperatorProcess("one", plane.Namespace);
+        await CreateAsync("rolled", """ "paused": false """);
+        var first = await UntilAsync<V1Pod>("rolled-1-0");
+        await PatchAsync<StoreCluster>("rolled", """{"spec": {"paused": true}}""");
+        await ControlPlane.UntilAsync("it is paused", async () =>
+            (await plane.ReadAsync("rolled")).Status?.Phase == "Paused"
+        );
+        await PatchAsync<V1StatefulSet>(
+            "rolled-1",
+            """[{"op": "replace", "path": "/spec/template/spec/containers/0/image", "value": "other"}]"""
+        );
+        await UntilAsync<V1StatefulSet>("rolled-1", set => set.Status.ObservedGeneration == set.Metadata.Generation);
+        await plane.Client.CoreV1.DeleteNamespacedPodAsync(first.Name(), plane.Namespace, cancellationToken: Stop);
+        await UntilAsync<V1Pod>(first.Name(), pod => pod.Spec.Containers[0].Image == "other");
+
+        await PatchAsync<StoreCluster>("rolled", """{"spec": {"paused": false}}""");
+        await UntilAsync<V1Pod>(first.Name(), pod => pod.Spec.Containers[0].Image == first.Spec.Containers[0].Image);
+
+        await PatchAsync<V1StatefulSet>(
+            "rolled-1",
+            """{"spec": {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": "now"}}}}}"""
+        );
+        await UntilAsync<V1Pod>(first.Name(), pod => pod.GetAnnotation(Annotations.RestartedAt) == "now");
+        await DeleteAsync("rolled");
+    }
+
+    async Task AddFieldsAsync()
+    {
+        static string Add(string path, string value) =>
+            $$"""[{"op": "add", "path": "/spec/{{path}}", "value": {{value}}}]""";
+        var service = Edits<V1Service>("edited", "edited");
+        await service.MakeAsync(Add("selector/extra", "\"x\""));
+        await service.MakeAsync(Add("externalIPs", """["203.0.113.9"]"""));
+        await service.MakeAsync(Add("ports/-", """{"name": "peer", "port": 2380}"""));
+        await service.MakeAsync("""{"spec": {"type": "ExternalName", "externalName": "example.com"}}""");
+        var policy = Edits<V1NetworkPolicy>("edited", "edited");
+        await policy.MakeAsync(Add("ingress/-", "{}"));
+        await policy.MakeAsync(Add("ingress/0/from/-", """{"namespaceSelector": {}}"""));
+        await policy.MakeAsync(Add("podSelector/matchExpressions", """[{"key": "x", "operator": "Exists"}]"""));
+        await Edits<V1PodDisruptionBudget>("edited", "edited")
+            .MakeAsync("""{"spec": {"minAvailable": null, "maxUnavailable": 3}}""");
+        await Edits<PodMonitor>("edited", "edited").MakeAsync(Add("namespaceSelector", """{"any": true}"""));
+        await Edits<ManagedCertificate>("issued", CertificateNames.Applications("issued"))
+            .MakeAsync(Add("isCA", "true"));
+        var set = Edits<V1StatefulSet>("edited", "edited-1");
+        await set.MakeAsync(Add("template/spec/containers/0/args/-", "\"--force-new-cluster\""));
+        await set.MakeAsync(Add("template/spec/containers/-", """{"name": "extra", "image": "extra"}"""));
+        await set.MakeAsync(Add("template/spec/hostPID", "true"));
+        await set.MakeAsync(Add("minReadySeconds", "5"));
+    }
+
+    /// <returns>How many edits were reverted.</returns>
+    async Task<int> EditAllAsync<T>(string cluster)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        var selector = $"{Labels.ManagedByOperator},{Labels.Cluster}={cluster}";
+        var reverted = 0;
+        foreach (var item in (await plane.Api.ListAsync<T>(plane.Namespace, selector, null, Stop)).Value!.Items)
+        {
+            var edits = Edits<T>(cluster, item.Name());
+            var unchanged = await edits.OfEveryFieldAsync();
+            output.WriteLine($"{typeof(T).Name} {item.Name()}: {edits.Reverted} edits reverted");
+            Assert.Equal([], unchanged.Where(field => !Immutable().IsMatch(field)));
+            reverted += edits.Reverted;
+        }
+
+        return reverted;
+    }
+
+    /// <summary>Some kinds are not watched. Touching the StoreCluster saves the wait for its next reconcile.</summary>
+    ManualEdits Edits<T>(string cluster, string name) =>
+        new(plane, ResourceKind.Of<T>().Path(plane.Namespace, name), () =>
+            typeof(T).Name is nameof(V1Secret) or nameof(PodMonitor) or nameof(ManagedCertificate)
+                ? PatchAsync<StoreCluster>(
+                    cluster,
+                    $$"""{"metadata": {"annotations": {"touched": "{{Guid.NewGuid()}}"} } }"""
+                )
+                : Task.CompletedTask
+        );
+
+    async Task RequireNoWritesAfterRestartAsync()
+    {
+        await using var process = new OperatorProcess("one", plane.Namespace);
+        using var http = new HttpClient();
+        var metrics = "";
+        await ControlPlane.UntilAsync("it has reconciled several times", async () =>
+        {
+            await PatchAsync<StoreCluster>(
+                "edited",
+                $$"""{"metadata": {"annotations": {"touched": "{{Guid.NewGuid()}}"} } }"""
+            );
+            try
+            {
+                metrics = await http.GetStringAsync(new Uri($"http://127.0.0.1:{process.MetricsPort}/metrics"), Stop);
+            }
+            catch (HttpRequestException)
+            {
+                return false;
+            }
+
+            return Reconciles()
+                    .Matches(metrics)
+                    .Sum(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)) >= 10;
+        });
+        Assert.Contains("method=\"GET\"", metrics, StringComparison.Ordinal);
+        Assert.False(Writes().IsMatch(metrics), process.Log);
+    }
+
+    async Task BootstrapAsync(string cluster)
+    {
+        await UntilAsync<V1Pod>($"{cluster}-1-0");
+        var status = (await plane.ReadAsync(cluster)).Status!;
+        var formed = new Step.LatchFormed("cafe").Record(status, DateTime.UtcNow);
+        var patch = new JsonObject
+        {
+            ["op"] = "replace",
+            ["path"] = "/status",
+            ["value"] = JsonNode.Parse(KubernetesJson.Serialize(formed)),
+        };
+        await PatchAsync<StoreCluster>($"{cluster}/status", $"[{patch}]");
+        await UntilAsync<V1PodDisruptionBudget>(cluster);
+    }
+
+    async Task<T> UntilAsync<T>(string name, Func<T, bool>? holds = null)
+        where T : class
+    {
+        T? item = null;
+        await ControlPlane.UntilAsync(
+            $"{typeof(T).Name} {name} is as expected",
+            async () =>
+                (item = (await plane.Api.GetAsync<T>(new ObjectKey(plane.Namespace, name), Stop)).Value) is not null
+                && holds?.Invoke(item) != false,
+            seconds: 60
+        );
+        return item!;
+    }
+
+    async Task CreateAsync(string name, string fields) =>
+        await plane.CreateAsync(
+            name,
+            KubernetesJson.Deserialize<StoreClusterSpec>($$"""{"replicas": 1, {{Unschedulable}}, {{fields}}}""")
+        );
+
+    async Task DeleteAsync(string name) =>
+        Assert.Null(
+            await plane.Api.DeleteAsync<StoreCluster>(
+                new ObjectKey(plane.Namespace, name),
+                (await plane.ReadAsync(name)).Uid(),
+                Stop
+            )
+        );
+
+    async Task PatchAsync<T>(string name, string patch) =>
+        Assert.NotNull(
+            await ManualEdits.SendAsync(plane, ResourceKind.Of<T>().Path(plane.Namespace, name), JsonNode.Parse(patch))
+        );
+
+    /// <summary>Fields that Kubernetes does not let anyone change on their own.</summary>
+    [GeneratedRegex(
+        "^/spec/(selector/matchLabels|volumeClaimTemplates|serviceName|podManagementPolicy)"
+            + "|/template/metadata/labels/storecluster.io~1member$|/(restartPolicy|successThreshold|apiVersion)$"
+    )]
+    private static partial Regex Immutable();
+
+    [GeneratedRegex(@"^controller_runtime_reconcile_total\S* (\d+)", RegexOptions.Multiline)]
+    private static partial Regex Reconciles();
+
+    /// <summary>The Lease is renewed with PUT.</summary>
+    [GeneratedRegex("method=\"(POST|PATCH|DELETE)\"")]
+    private static partial Regex Writes();
+}

@@ -1,0 +1,156 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>Edits one object on a real API server as a user would, and waits until each edit is reverted.</summary>
+/// <param name="path">The object's path on the API server.</param>
+/// <param name="edited">Called after each accepted edit.</param>
+sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
+{
+    /// <summary>Other valid values for fields that do not take arbitrary text.</summary>
+    static readonly string[] Alternatives =
+    [
+        .. "UDP Always Never File HTTPS RollingUpdate Unconfined AlwaysAllow Egress NodePort ClientIP Local".Split(' '),
+        .. "Default DoNotSchedule Delete 1Mi 1m 64Gi metadata.uid".Split(' '),
+        "client auth",
+        "server auth",
+    ];
+
+    /// <summary>Assigned by Kubernetes, not set by the operator.</summary>
+    static readonly string[] Assigned = ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "nodePort"];
+
+    static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    /// <summary>Pods and PVCs get their spec from a template, and the operator sets only their labels.</summary>
+    bool IsTemplated => path.Split('/')[^2] is "pods" or "persistentvolumeclaims";
+
+    public int Reverted { get; private set; }
+
+    /// <summary>Changes and removes every field.</summary>
+    /// <returns>The fields of which the API server accepted no change.</returns>
+    public async Task<IReadOnlyList<string>> OfEveryFieldAsync()
+    {
+        var immutable = new List<string>();
+        foreach (var (field, value) in Leaves(await ReadAsync(), ""))
+        {
+            var changed = false;
+            foreach (var other in OtherValues(value))
+                changed = changed || await TryAsync(Operation("replace", field, other));
+            if (!await TryAsync(Operation("remove", field)) && !changed)
+                immutable.Add(field);
+        }
+
+        await TryAsync(Operation("remove", "/metadata/labels"));
+        if (!IsTemplated)
+            await TryAsync(Operation("remove", "/metadata/ownerReferences"));
+        return immutable;
+    }
+
+    /// <summary>Applies a JSON patch or a merge patch, which the API server must accept.</summary>
+    public async Task MakeAsync(string patch) => Assert.True(await TryAsync(JsonNode.Parse(patch)!), patch);
+
+    /// <returns>False if the API server rejected the edit, or it changed nothing.</returns>
+    async Task<bool> TryAsync(JsonNode patch)
+    {
+        var before = await ReadAsync();
+        if (await SendAsync(plane, path, patch) is not { } after || JsonNode.DeepEquals(Content(after), before))
+            return false;
+        await edited();
+        await ControlPlane.UntilAsync(
+            $"{patch.ToJsonString()} is reverted on {path}",
+            async () => await ReadAsync() is var now && JsonNode.DeepEquals(now, before) ? null : $"{before}\n{now}",
+            seconds: 60,
+            pauseMilliseconds: 20
+        );
+        Reverted++;
+        return true;
+    }
+
+    async Task<JsonObject> ReadAsync() => Content((await SendAsync(plane, path))!);
+
+    JsonObject Content(JsonNode item)
+    {
+        var metadata = item["metadata"]!;
+        var labels = metadata["labels"]?.DeepClone().AsObject();
+        var content = new JsonObject { ["metadata"] = new JsonObject { ["labels"] = labels } };
+        if (IsTemplated)
+        {
+            Remove(labels, key => !Core.Labels.IsOurs(key));
+            return content;
+        }
+
+        content["metadata"]!["ownerReferences"] = metadata["ownerReferences"]?.DeepClone();
+        if (item["spec"] is not { } spec)
+            return content;
+        content["metadata"]!["annotations"] = metadata["annotations"]?.DeepClone();
+        content["spec"] = spec.DeepClone();
+        Remove(content, key =>
+            Assigned.Contains(key) || key is Core.Annotations.Checksum or Core.Annotations.AcceptedRevisions
+        );
+        return content;
+    }
+
+    static void Remove(JsonNode? node, Func<string, bool> unwanted)
+    {
+        foreach (var key in (node as JsonObject)?.Select(field => field.Key).Where(unwanted).ToList() ?? [])
+            node!.AsObject().Remove(key);
+        foreach (var child in (node as JsonObject)?.Select(field => field.Value) ?? node as JsonArray ?? [])
+            Remove(child, unwanted);
+    }
+
+    /// <summary>The identity of the owner is left out: changing it has the garbage collector delete the
+    /// object.</summary>
+    static IEnumerable<(string Path, JsonValue Value)> Leaves(JsonNode? node, string at) =>
+        node switch
+        {
+            JsonObject item => item.SelectMany(field =>
+                Leaves(field.Value, $"{at}/{field.Key.Replace("/", "~1", StringComparison.Ordinal)}")
+            ),
+            JsonArray list => list.SelectMany((item, index) => Leaves(item, $"{at}/{index}")),
+            JsonValue value
+                when value.GetValueKind() != JsonValueKind.String
+                    || !at.StartsWith("/metadata/ownerReferences", StringComparison.Ordinal) => [(at, value)],
+            _ => [],
+        };
+
+    static IEnumerable<JsonNode> OtherValues(JsonValue value) =>
+        value.GetValueKind() switch
+        {
+            JsonValueKind.Number => [(long)value + 1, (long)value - 1],
+            JsonValueKind.String => Alternatives.Prepend($"{(string)value!}x").Select(text => (JsonNode)text),
+            _ => [!(bool)value],
+        };
+
+    static JsonArray Operation(string op, string field, JsonNode? value = null) =>
+        new(
+            new JsonObject
+            {
+                ["op"] = op,
+                ["path"] = field,
+                ["value"] = value,
+            }
+        );
+
+    /// <summary>Reads, or patches. Null if the API server rejects the request as invalid.</summary>
+    public static async Task<JsonNode?> SendAsync(ControlPlane plane, string path, JsonNode? patch = null)
+    {
+        using var request = new HttpRequestMessage(
+            patch is null ? HttpMethod.Get : HttpMethod.Patch,
+            new Uri(plane.Client.BaseUri, path)
+        );
+        var type = patch is JsonArray ? "application/json-patch+json" : "application/merge-patch+json";
+        request.Content = patch is null ? null : new StringContent(patch.ToJsonString(), Encoding.UTF8, type);
+        if (plane.Client.Credentials is { } credentials)
+            await credentials.ProcessHttpRequestAsync(request, Stop);
+        using var response = await plane.Client.HttpClient.SendAsync(request, Stop);
+        var body = await response.Content.ReadAsStringAsync(Stop);
+        if (response.StatusCode is HttpStatusCode.UnprocessableEntity)
+            return null;
+        Assert.True(response.IsSuccessStatusCode, $"{path} {patch?.ToJsonString()}: {body}");
+        return JsonNode.Parse(body);
+    }
+}
