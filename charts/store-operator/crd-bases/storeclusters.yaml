@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "80b9912d6ba9acdb"
+    storecluster.io/schema-hash: "9bb8b35458a07962"
 spec:
   group: storecluster.io
   names:
@@ -965,7 +965,8 @@ spec:
                         - rule: "((has(self.issuer) && has(self.issuer.provided)) == (has(oldSelf.issuer) && has(oldSelf.issuer.provided)) && (has(self.issuer) && has(self.issuer.certManager)) == (has(oldSelf.issuer) && has(oldSelf.issuer.certManager))) || (oldSelf.mode == 'Plaintext' && (!has(oldSelf.issuer) || has(oldSelf.issuer.selfSigned)))"
                           message: the kind of tls.client.issuer can change only from selfSigned, and only while the mode is Plaintext
                       description: "TLS between clients and members. Default: {}."
-                      default: {}
+                      default:
+                        mode: Mutual
                     peer:
                       type: object
                       properties:
@@ -1102,7 +1103,10 @@ spec:
                     - rule: "!has(self.rotateCABefore) || !has(self.client.issuer) || has(self.client.issuer.selfSigned) || !has(self.peer.issuer) || has(self.peer.issuer.selfSigned)"
                       message: "tls.rotateCABefore applies only to selfSigned issuers: remove it, and rotate the CA at your issuer"
                   description: "Encryption and certificates. By default, clients and members use mTLS with self-signed CAs. Default: {}."
-                  default: {}
+                  default:
+                    client:
+                      mode: Mutual
+                    peer: {}
                 backup:
                   type: object
                   properties:

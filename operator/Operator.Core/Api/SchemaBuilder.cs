@@ -49,6 +49,13 @@ static class SchemaBuilder
                 stored.Value is string text && text.StartsWith('{')
                     ? JsonNode.Parse(text)
                     : JsonSerializer.SerializeToNode(stored.Value);
+        // The API server checks a default against the CEL rules before it fills in the defaults of its fields.
+        foreach (var (name, field) in schema["properties"]?.AsObject() ?? [])
+        {
+            if (schema["default"] is JsonObject outer && field!["default"] is { } inner)
+                outer.TryAdd(name, inner.DeepClone());
+        }
+
         if (property.GetCustomAttribute<RangeAttribute>() is { } range)
             (schema["minimum"], schema["maximum"]) = (range.Minimum, range.Maximum);
         if (property.GetCustomAttribute<OneOfAttribute>() is { } choice)
