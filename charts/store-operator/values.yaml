@@ -73,16 +73,30 @@ networkPolicies:
   # Where Prometheus is; pods with the label app.kubernetes.io/name=prometheus, in any namespace, when empty.
   monitoringNamespaces: []
 
-# Samples of ValidatingAdmissionPolicy (Kubernetes 1.30): read them, and change them to your needs.
+# ValidatingAdmissionPolicies; see operator/docs/SECURITY.md. They need Kubernetes 1.30, or 1.29 with the feature enabled.
 admissionPolicies:
-  # What tenants may write into StoreClusters, refused by the API server itself.
+  # Restricts the images and pod templates of StoreClusters.
   tenants:
     enabled: false
-    maxReplicas: 5
-    maxStorage: 100Gi
-  # What the operator's own account may write, should somebody steal its token.
+    # The namespaces in which it applies; all when empty.
+    namespaceSelector: {}
+    # Allowed repositories in addition to that of defaults.storeImage, such as registry.example/approved/*.
+    images: []
+    # Allowed fields of podTemplate.spec.
+    podFields:
+      - affinity
+      - imagePullSecrets
+      - nodeSelector
+      - priorityClassName
+      - securityContext
+      - terminationGracePeriodSeconds
+      - tolerations
+      - topologySpreadConstraints
+  # Limits what the operator's ServiceAccount can write. Every member's pod must then meet the restricted profile.
   operator:
     enabled: false
+    # Namespaces in which it can write nothing.
+    deniedNamespaces: [kube-system]
 
 podAnnotations: {}
 podLabels: {}

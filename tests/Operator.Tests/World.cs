@@ -30,6 +30,7 @@ sealed class World
     bool certificates = true;
     StoreBackup? restoreBackup;
     StoreRestore? approved;
+    readonly List<V1ControllerRevision> revisions = [];
 
     public World Spec(Func<StoreClusterSpec, StoreClusterSpec> change) => With(() => spec = change(spec));
 
@@ -42,6 +43,9 @@ sealed class World
     public World RestoreBackup(StoreBackup? backup) => With(() => restoreBackup = backup);
 
     public World Approved(StoreRestore? restore) => With(() => approved = restore);
+
+    /// <summary>Stores the spec of another world, or of this one as it is now, for status to refer to.</summary>
+    public World Revision(World of) => With(() => revisions.Add(SpecRevisions.Build(of.Cluster())));
 
     public World NoStatus() => With(() => status = null);
 
@@ -180,6 +184,7 @@ sealed class World
                 .. members.Values.Where(member => member.HasClaim).Select(member => member.Claim(cluster)),
                 .. extraClaims,
             ],
+            Revisions = revisions,
             WarningEvents = warnings,
             Secrets = secrets,
             Given = given,

@@ -75,3 +75,37 @@ true
 {{- range $value := . -}}{{- include "store-operator.withoutCel" $value -}}{{- end -}}
 {{- end -}}
 {{- end -}}
+
+{{/* The start of a ValidatingAdmissionPolicy, after its binding. Takes root, name and an optional namespaceSelector. */}}
+{{- define "store-operator.admissionPolicy" -}}
+{{- $version := "admissionregistration.k8s.io/v1" -}}
+{{- if semverCompare "<1.30.0-0" .root.Capabilities.KubeVersion.Version -}}
+{{- $version = "admissionregistration.k8s.io/v1beta1" -}}
+{{- if not (.root.Capabilities.APIVersions.Has (printf "%s/ValidatingAdmissionPolicy" $version)) -}}
+{{- fail "admissionPolicies needs Kubernetes 1.30. On 1.29, start the API server with --feature-gates=ValidatingAdmissionPolicy=true and --runtime-config=admissionregistration.k8s.io/v1beta1=true, or disable admissionPolicies" -}}
+{{- end -}}
+{{- end -}}
+{{- $name := printf "%s-%s" (include "store-operator.fullname" .root) .name -}}
+---
+apiVersion: {{ $version }}
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "store-operator.labels" .root | nindent 4 }}
+spec:
+  policyName: {{ $name }}
+  validationActions: [Deny]
+  {{- with .namespaceSelector }}
+  matchResources:
+    namespaceSelector:
+      {{- toYaml . | nindent 6 }}
+  {{- end }}
+---
+apiVersion: {{ $version }}
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "store-operator.labels" .root | nindent 4 }}
+{{- end -}}

@@ -149,6 +149,7 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
                 fence
             ),
             new StatusWriter(api, caches.Clusters, fence, events, log),
+            new RevisionWriter(api, caches.Revisions, fence, events),
             tokens,
             events,
             metrics,

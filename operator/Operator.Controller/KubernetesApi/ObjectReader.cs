@@ -34,8 +34,7 @@ static class ObjectReader
     /// again.</summary>
     const int SpecBytesMost = 64 << 10;
 
-    /// <summary>More than the operator ever writes there: the last specs that were valid and that served, and
-    /// more.</summary>
+    /// <summary>More than the operator ever writes there.</summary>
     const int StatusBytesMost = 256 << 10;
 
     /// <summary>Of one pod, Secret or other object of Kubernetes' own. With a label of the operator's, anybody may have

@@ -42,6 +42,7 @@ sealed class Caches
             WatchOwned(Claims);
             WatchOwned(Services);
             WatchOwned(Budgets);
+            Watch(Revisions, queues.Clusters, $"{Labels.ManagedByOperator},{SpecRevisions.Label}=true");
             if (networkPolicies)
                 WatchOwned(NetworkPolicies);
         }
@@ -59,6 +60,7 @@ sealed class Caches
         new(schedule => ObjectCache<StoreBackupSchedule>.KeyOf(schedule));
     public ObjectCache<StoreRestore> Restores { get; } = new(restore => ObjectCache<StoreRestore>.KeyOf(restore));
     public ObjectCache<V1StatefulSet> StatefulSets { get; } = new(ByLabel);
+    public ObjectCache<V1ControllerRevision> Revisions { get; } = new(ByLabel);
     public ObjectCache<V1Pod> Pods { get; } = new(ByLabel);
     public ObjectCache<V1PersistentVolumeClaim> Claims { get; } = new(ByLabel);
     public ObjectCache<V1Service> Services { get; } = new(ByLabel);

@@ -48,6 +48,7 @@ sealed class Observer(
                 ObservedAt = Seconds(time.GetUtcNow().UtcDateTime),
                 DefaultImage = defaultImage,
                 StatefulSets = caches.StatefulSets.OwnedBy(key),
+                Revisions = caches.Revisions.OwnedBy(key),
                 Pods = pods,
                 Claims = claims,
                 UnlabelledClaims = unlabelled,

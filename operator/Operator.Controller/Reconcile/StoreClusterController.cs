@@ -10,6 +10,7 @@ sealed class StoreClusterController(
     Observer observer,
     Executor executor,
     StatusWriter statuses,
+    RevisionWriter revisions,
     LoginTokens tokens,
     EventRecorder events,
     ClusterMetrics metrics,
@@ -64,8 +65,10 @@ sealed class StoreClusterController(
         var status = StatusReport.Build(diagnosis, plan, Lasting(key, view.ObservedAt));
         if (step is Step.Journal journal)
             status = journal.Record(status, view.ObservedAt);
+        await revisions.StoreAsync(view, status, cancellation);
         if (await statuses.WriteAsync(entity, status, cancellation) is { } unwritten)
             return unwritten;
+        await revisions.PruneAsync(view, status, cancellation);
         Measure(key, diagnosis, plan);
         if (step is Step.Journal)
         {

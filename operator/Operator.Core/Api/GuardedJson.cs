@@ -5,25 +5,10 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>Reads what a tenant may have written, in an object or in a text that a status keeps: whatever it is, the
-/// answer comes soon.</summary>
+/// <summary>Reads untrusted objects in bounded time.</summary>
 public static class GuardedJson
 {
     public static readonly JsonSerializerOptions Options = MakeOptions();
-
-    /// <exception cref="JsonException">It is no spec.</exception>
-    internal static StoreClusterSpec ReadSpec(string text)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize<StoreClusterSpec>(text, Options) ?? throw new JsonException();
-        }
-        catch (Exception failure) when (failure is not (JsonException or OutOfMemoryException))
-        {
-            // Converters throw what they like.
-            throw new JsonException(failure.Message, failure);
-        }
-    }
 
     /// <summary>KubernetesClient's own, with quantities that are looked at before they are computed, and without nulls
     /// where there has to be something.</summary>

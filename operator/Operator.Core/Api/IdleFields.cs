@@ -7,12 +7,7 @@ static class IdleFields
     static readonly Func<StoreClusterSpec, string?>[] Rules = [OfImage, OfMonitor];
 
     public static IEnumerable<string?> Check(StoreCluster cluster) =>
-        Rules.Select(rule => rule(cluster.Spec) is { } idle && !IsAccepted(cluster, rule, idle) ? idle : null);
-
-    /// <summary>Earlier operators did not keep the last valid spec.</summary>
-    static bool IsAccepted(StoreCluster cluster, Func<StoreClusterSpec, string?> rule, string idle) =>
-        cluster.Status?.ClusterToken is not null
-        && (AcceptedSpec.Former(cluster) is not { } former || rule(former.Spec) == idle);
+        Rules.Select(rule => rule(cluster.Spec) is { } idle && cluster.Status?.ClusterToken is null ? idle : null);
 
     static string? OfImage(StoreClusterSpec spec) =>
         spec is { Version: { } version, Image: { } image }

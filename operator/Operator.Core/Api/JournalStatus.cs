@@ -50,9 +50,9 @@ public sealed record JournalStatus
     [Doc("The operator's default image that the cluster has taken up, when it formed or when its turn came.")]
     public string? DefaultImage { get; init; }
 
-    [JsonPropertyName("acceptedSpec")]
-    [Doc("The last valid spec, as JSON: in force while the present one is not valid.")]
-    public string? AcceptedSpec { get; init; }
+    [JsonPropertyName("acceptedRevision")]
+    [Doc("The ControllerRevision with the last valid spec, which stays in force while the current one is invalid.")]
+    public string? AcceptedRevision { get; init; }
 
     [JsonPropertyName("auth")]
     [Doc("There while the operator keeps authentication on, or has yet to turn it off.")]

@@ -243,12 +243,12 @@ public sealed record StoreClusterStatus
         init => Journal = JournalStatus.Of(Journal, journal => journal with { DefaultImage = value });
     }
 
-    /// <inheritdoc cref="JournalStatus.AcceptedSpec"/>
+    /// <inheritdoc cref="JournalStatus.AcceptedRevision"/>
     [JsonIgnore]
-    public string? AcceptedSpec
+    public string? AcceptedRevision
     {
-        get => Journal?.AcceptedSpec;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { AcceptedSpec = value });
+        get => Journal?.AcceptedRevision;
+        init => Journal = JournalStatus.Of(Journal, journal => journal with { AcceptedRevision = value });
     }
 
     /// <inheritdoc cref="JournalStatus.Auth"/>
@@ -433,9 +433,9 @@ public sealed record UpdateStatus
     [Doc("Its image.")]
     public string? StableImage { get; init; }
 
-    [JsonPropertyName("stableSpec")]
-    [Doc("The spec that it was made from, as JSON.")]
-    public string? StableSpec { get; init; }
+    [JsonPropertyName("stableRevision")]
+    [Doc("The ControllerRevision with its spec.")]
+    public string? StableRevision { get; init; }
 
     [JsonPropertyName("failed")]
     [Doc("Names the template that was rolled back. It is not tried again; a changed spec is.")]

@@ -36,6 +36,9 @@ public sealed record ClusterView
     /// <summary>Pods that the StatefulSets have made, and that have lost the cluster's labels since.</summary>
     public IReadOnlyList<V1Pod> UnlabelledPods { get; init; } = [];
 
+    /// <summary>See <see cref="SpecRevisions"/>.</summary>
+    public IReadOnlyList<V1ControllerRevision> Revisions { get; init; } = [];
+
     public IReadOnlyList<V1Service> Services { get; init; } = [];
     public IReadOnlyList<V1PodDisruptionBudget> Budgets { get; init; } = [];
 

@@ -48,7 +48,7 @@ public sealed record PodTrial(string Template, Decision.Decline? Refusal, DateTi
     }
 
     /// <summary>As the StatefulSet's controller would make it.</summary>
-    static V1Pod Pod(V1StatefulSet rendered)
+    internal static V1Pod Pod(V1StatefulSet rendered)
     {
         var (name, template) = ($"{rendered.Metadata.Name}-0", rendered.Spec.Template);
         var spec = KubernetesJson.Deserialize<V1PodSpec>(KubernetesJson.Serialize(template.Spec));

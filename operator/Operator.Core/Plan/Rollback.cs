@@ -1,13 +1,10 @@
-using System.Text.Json;
-using k8s;
-
 namespace Operator.Core;
 
 /// <summary>Going back by itself to what served, when an update does not serve (spec.update.onFailure:
 /// Rollback).</summary>
 /// <remarks>
 /// The spec stays as the user wrote it; what members are made from is another matter, kept in status.update:
-///   1. every member serves from template a1: its spec is written to status as stable;
+///   1. every member serves from template a1: status names its spec as stable (<see cref="SpecRevisions"/>);
 ///   2. the spec changes, the first member restarts from template a2 and does not serve in its time: "a2 failed" goes
 ///      to status;
 ///   3. from now on the stable spec's template is the wanted one, so the stuck member is of another and is restarted
@@ -40,62 +37,25 @@ static class Rollback
     /// where <see cref="IsKnown"/>.</summary>
     public static (StoreCluster Cluster, string Image) Stable(ClusterView view)
     {
-        var (update, sized) = (view.Status.Update!, Sized(view));
-        return (
-            sized with
-            {
-                Spec = ClientModes.Compatible(PodsOf(GuardedJson.ReadSpec(update.StableSpec!), sized.Spec), view),
-            },
-            update.StableImage!
-        );
+        var sized = Sized(view);
+        var spec = ClientModes.Compatible(PodsOf(StableSpec(view)!, sized.Spec), view);
+        return (sized with { Spec = spec }, view.Status.Update!.StableImage!);
     }
 
-    /// <summary>
-    /// What status keeps is read like a spec, and forgotten where it asks for what no spec may: whoever can write a
-    /// StoreCluster's status could else run any pod by it.
-    /// </summary>
-    public static ClusterView Checked(ClusterView view)
-    {
-        if (!IsKnown(view) || IsPresent(view) || IsAllowed(view))
-            return view;
-        // Another operator's default image may not be known to this one: its own does as well.
-        var renewed = With(view, view.Status.Update! with { StableImage = view.Image });
-        return IsPresent(renewed) || IsAllowed(renewed) ? renewed : With(view, null);
-    }
+    /// <summary>Whether the current spec asks for the same pods as the stable one.</summary>
+    public static bool IsStable(ClusterView view) =>
+        StableSpec(view) is { } stable && Fingerprint.Of(PodsOf(stable, view.Spec)) == Fingerprint.Of(view.Spec);
 
-    static ClusterView With(ClusterView view, UpdateStatus? update) =>
-        view with
-        {
-            Cluster = view.Cluster with { Status = view.Status with { Update = update } },
-        };
+    static StoreClusterSpec? StableSpec(ClusterView view) =>
+        SpecRevisions.Read(view, view.Status.Update?.StableRevision);
 
-    static bool IsPresent(ClusterView view) =>
-        view.Status.Update!.StableImage == view.Image && view.Status.Update.StableSpec == PodsOf(view.Spec);
-
-    static bool IsAllowed(ClusterView view)
-    {
-        try
-        {
-            var (cluster, image) = Stable(view);
-            // A version beside an image with a tag would be refused.
-            var spec = cluster.Spec with { Image = image, Version = null };
-            // All served from it, whatever later rules say of fields that do nothing (IdleFields).
-            var status = cluster.Status! with { AcceptedSpec = null };
-            var stable = view with { Cluster = cluster with { Spec = spec, Status = status } };
-            return (SpecValidation.Check(stable.Cluster) ?? view.Platform.Check(stable)) is null;
-        }
-        catch (JsonException)
-        {
-            return false;
-        }
-    }
-
-    /// <summary>Whether all have ever served, so that status says from what.</summary>
-    static bool IsKnown(ClusterView view) => view.Status.Update is { StableSpec: not null, StableImage: not null };
+    /// <summary>Whether all members have ever been ready, and the spec of that time is still available.</summary>
+    static bool IsKnown(ClusterView view) =>
+        view.Status.Update?.StableImage is not null && StableSpec(view) is not null;
 
     /// <summary>Names the template from which all served last, where that is not the wanted one.</summary>
     public static string? Former(ClusterView view, string? wanted) =>
-        IsKnown(view) && view.Status.Update!.Stable != wanted ? view.Status.Update.Stable : null;
+        view.Status.Update?.Stable is { } stable && stable != wanted && IsKnown(view) ? stable : null;
 
     /// <summary>Names the template that members are made from.</summary>
     public static string Render(ClusterView view)
@@ -120,8 +80,8 @@ static class Rollback
     /// <summary>Whether the spec as it is now has failed and members are made from the stable one.</summary>
     public static bool IsInForce(ClusterView view) =>
         view.Spec.Update.OnFailure == UpdateSpec.Rollback
+        && view.Status.Update?.Failed is { } failed
         && IsKnown(view)
-        && view.Status.Update!.Failed is { } failed
         && failed == Wanted(view);
 
     public static Decision Start(Diagnosis diagnosis)
@@ -153,7 +113,7 @@ static class Rollback
     public static UpdateStatus? Remember(Diagnosis diagnosis, Plan plan)
     {
         var view = diagnosis.View;
-        if (diagnosis.InvalidSpec is not null || view.Spec.Paused || IsInForce(view))
+        if (diagnosis.InvalidSpec is not null || SpecRevisions.IsFrozen(view) || IsInForce(view))
             return view.Status.Update;
         var kept = view.Status.Update is { Failed: not null } past
             ? past with
@@ -173,16 +133,12 @@ static class Rollback
         {
             Stable = wanted,
             StableImage = view.Image,
-            StableSpec = PodsOf(view.Spec),
+            StableRevision = SpecRevisions.NameOf(view.Cluster),
         };
     }
 
     static string Wanted(ClusterView view) =>
         MemberStatefulSet.TemplateFingerprint(Sized(view), view.Image, view.Platform);
-
-    /// <summary>What pods are made from, as status keeps it.</summary>
-    public static string PodsOf(StoreClusterSpec spec) =>
-        KubernetesJson.Serialize(PodsOf(spec, new StoreClusterSpec()));
 
     /// <summary>What pods are made from as the first has it, and all else as the second.</summary>
     static StoreClusterSpec PodsOf(StoreClusterSpec pods, StoreClusterSpec others) =>

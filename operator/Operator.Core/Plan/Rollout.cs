@@ -1,5 +1,3 @@
-using k8s;
-
 namespace Operator.Core;
 
 /// <summary>What a new version of the operator brings to clusters whose spec stayed as it was: another default image,
@@ -56,9 +54,5 @@ public static class Rollout
     static bool HasNewImage(ClusterView view) => view.Image != StoreImage.Of(view.Spec, view.DefaultImage);
 
     /// <summary>The spec is what all served from last, so it is not for its sake that pods are to be others.</summary>
-    static bool IsOperators(ClusterView view) =>
-        view.Status.Update is { StableSpec: { } stable }
-        && !Rollback.IsInForce(view)
-        // Read and written again, since this operator may write the same otherwise.
-        && KubernetesJson.Serialize(GuardedJson.ReadSpec(stable)) == Rollback.PodsOf(view.Spec);
+    static bool IsOperators(ClusterView view) => Rollback.IsStable(view) && !Rollback.IsInForce(view);
 }

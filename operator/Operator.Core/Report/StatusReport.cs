@@ -52,7 +52,7 @@ public static class StatusReport
             DefaultImage = view.Formed ? view.TakenDefaultImage : null,
             Survivors = QuorumLostCondition.Survivors(diagnosis),
             KeptVolumes = KeptVolumes.List(diagnosis),
-            AcceptedSpec = diagnosis.InvalidSpec is null ? AcceptedSpec.Text(view.Spec) : view.Status.AcceptedSpec,
+            AcceptedRevision = AcceptedSpec.Revision(diagnosis),
             Blocked = plan.Blocked.Count == 0 ? null : [.. plan.Blocked.Select(Bounded)],
             Conditions =
             [
@@ -90,7 +90,7 @@ public static class StatusReport
                 Condition(ConditionTypes.Paused, PausedCondition.Judge(diagnosis, plan)),
             ],
         };
-        return MemberNumbers.Add(AcceptedSpec.Fit(status), diagnosis);
+        return MemberNumbers.Add(status, diagnosis);
     }
 
     static BlockedStatus Bounded(BlockedStatus blocked) => blocked with { Message = BoundedText.Of(blocked.Message!) };

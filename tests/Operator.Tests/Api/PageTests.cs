@@ -60,7 +60,7 @@ public sealed partial class PageTests
         {
             // Without a kind it is what to add to a StoreCluster.
             var kind = (string?)one["kind"] ?? nameof(StoreCluster);
-            if (!Schemas.TryGetValue(kind, out var schema))
+            if (!Schemas.TryGetValue(kind, out var schema) || one["spec"] is null)
                 continue;
             Assert.Empty(
                 StructuralSchema.Errors(schema, one["spec"], "spec").Concat(Unknown(schema, one["spec"], "spec"))

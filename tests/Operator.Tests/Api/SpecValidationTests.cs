@@ -198,49 +198,6 @@ public sealed class SpecValidationTests
     [InlineData("podTemplate: { metadata: { labels: { team: payments } }, spec: { volumes: [{ name: scratch }] } }")]
     public void A_spec_that_is_fine_is_accepted(string spec) => Assert.Null(SpecValidation.Check(Read(spec)));
 
-    /// <summary>An operator with a new rule finds clusters that break it, and looks after them.</summary>
-    [Theory]
-    [InlineData("{ image: \"a/b:1.4.0\", version: 1.5.0 }")]
-    [InlineData("monitoring: { labels: { release: prometheus } }")]
-    public void What_does_nothing_is_refused_and_what_was_accepted_with_it_goes_on(string spec)
-    {
-        var cluster = Read(spec);
-        StoreCluster Serving(StoreClusterSpec accepted) =>
-            cluster with
-            {
-                Status = new StoreClusterStatus { ClusterToken = "token", AcceptedSpec = AcceptedSpec.Text(accepted) },
-            };
-        Assert.Null(SpecValidation.Check(Serving(cluster.Spec)));
-        Assert.NotNull(SpecValidation.Check(Serving(new StoreClusterSpec())));
-    }
-
-    [Theory]
-    [InlineData(RetentionPolicySpec.Delete, RetentionPolicySpec.Delete, RetentionPolicySpec.Delete)]
-    [InlineData(RetentionPolicySpec.Delete, RetentionPolicySpec.Retain, RetentionPolicySpec.Retain)]
-    [InlineData(RetentionPolicySpec.Retain, RetentionPolicySpec.Delete, RetentionPolicySpec.Retain)]
-    public void That_volumes_are_to_stay_counts_at_once_whatever_else_is_wrong(
-        string accepted,
-        string written,
-        string inForce
-    )
-    {
-        StoreClusterSpec With(string policy) =>
-            new()
-            {
-                Storage = new StorageSpec
-                {
-                    RetentionPolicy = new RetentionPolicySpec { WhenDeleted = policy, WhenScaled = policy },
-                },
-            };
-        var cluster = Read("{}") with
-        {
-            Spec = With(written),
-            Status = new StoreClusterStatus { AcceptedSpec = AcceptedSpec.Text(With(accepted)) },
-        };
-        var policy = AcceptedSpec.Former(cluster)!.Spec.Storage.RetentionPolicy;
-        Assert.Equal((inForce, inForce), (policy.WhenDeleted, policy.WhenScaled));
-    }
-
     [Fact]
     public void The_order_of_added_labels_restarts_nobody()
     {

@@ -246,7 +246,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task Samples_of_admission_policies_come_when_they_are_asked_for()
+    public async Task Admission_policies_are_installed_on_request()
     {
         Assert.Empty((await RenderAsync()).OfType<V1ValidatingAdmissionPolicy>());
         var objects = await RenderAsync(
@@ -258,6 +258,17 @@ public sealed class ChartTests
             objects.OfType<V1ValidatingAdmissionPolicyBinding>().Select(binding => binding.Spec.PolicyName)
         );
         Assert.Equal(3, objects.OfType<V1ValidatingAdmissionPolicy>().Count());
+    }
+
+    [Fact]
+    public async Task On_Kubernetes_1_29_admission_policies_need_the_beta_API()
+    {
+        string[] flags = ["--kube-version", "1.29.4", "--set", "admissionPolicies.operator.enabled=true"];
+        var (_, _, error) = await HelmAsync(["template", Repository.At("charts", "store-operator"), .. flags]);
+        Assert.Contains("--feature-gates=ValidatingAdmissionPolicy=true", error, StringComparison.Ordinal);
+        const string Beta = "admissionregistration.k8s.io/v1beta1";
+        var text = await RenderTextAsync([.. flags, "--api-versions", $"{Beta}/ValidatingAdmissionPolicy"]);
+        Assert.Contains($"apiVersion: {Beta}", text, StringComparison.Ordinal);
     }
 
     /// <summary>Flux and Kustomize refuse a key that stands twice, where Kubernetes takes the last.</summary>

@@ -60,7 +60,7 @@ public sealed class KubernetesChartTests(ControlPlane plane)
         Assert.Null((await plane.ReadAsync("unseen")).Status!.ClusterToken);
     }
 
-    static async Task<(int Code, string Said)> HelmAsync(params string[] arguments)
+    internal static async Task<(int Code, string Said)> HelmAsync(params string[] arguments)
     {
         var helm = (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator)

@@ -165,7 +165,7 @@ public sealed class UnreadableObjectTests
     }
 
     [Theory]
-    [InlineData("""{"journal":{"acceptedSpec":"LONG"}}""", "status has 300 KiB; make it smaller than 256 KiB")]
+    [InlineData("""{"journal":{"acceptedRevision":"LONG"}}""", "status has 300 KiB; make it smaller than 256 KiB")]
     [InlineData("""{"journal":{"a":DEEP}}""", "is nested deeper than 32 levels")]
     public void A_tenant_writes_a_status_that_is_too_large_and_all_others_form(string status, string words)
     {
@@ -215,7 +215,6 @@ public sealed class UnreadableObjectTests
     [InlineData("a member says its version")]
     [InlineData("an event says why there is no pod")]
     [InlineData("a webhook refuses the pod of a member")]
-    [InlineData("a spec has nineteen thousand apostrophes")]
     public void Whatever_is_said_to_the_operator_it_can_read_the_status_that_it_writes(string what)
     {
         var (world, text) = (new World().Formed(3), new string('9', 300_000));
@@ -223,8 +222,6 @@ public sealed class UnreadableObjectTests
             world.Member(2, member => member.Version = text);
         else if (what == "an event says why there is no pod")
             world.Member(2, member => member.HasPod = false).WarningEvent("set-2", "FailedCreate", text);
-        else if (what == "a spec has nineteen thousand apostrophes")
-            world.Spec(spec => spec with { PodTemplate = Quoting(19_000) });
         var diagnosis = Diagnosis.Of(world.View());
         var error = what == "a webhook refuses the pod of a member" ? text : null;
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error);
@@ -232,34 +229,6 @@ public sealed class UnreadableObjectTests
             JsonSerializer.Serialize(world.Cluster() with { Status = status }, AsStored)
         );
         Assert.Null(ObjectReader.Read<StoreCluster>(item.RootElement).Flaw);
-    }
-
-    /// <summary>Members are made from what served last, while an update has yet to serve.</summary>
-    [Fact]
-    public void Of_two_specs_that_a_status_has_no_room_for_it_keeps_the_one_that_served()
-    {
-        StoreClusterStatus Report(int quotes)
-        {
-            var diagnosis = Diagnosis.Of(
-                new World().Formed(3).Spec(spec => spec with { PodTemplate = Quoting(quotes) }).View()
-            );
-            return StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
-        }
-
-        Assert.NotNull(Report(1000).AcceptedSpec);
-        Assert.Equal((true, null), (Report(19_000).Update?.StableSpec is not null, Report(19_000).AcceptedSpec));
-        Assert.Equal((null, null), (Report(40_000).Update?.StableSpec, Report(40_000).AcceptedSpec));
-    }
-
-    static PodTemplateSpec Quoting(int quotes)
-    {
-        var beside = new V1Container
-        {
-            Name = "beside",
-            Image = "beside",
-            Args = [new string('\'', quotes)],
-        };
-        return new PodTemplateSpec { Spec = new V1PodSpec { Containers = [beside] } };
     }
 
     [Fact]

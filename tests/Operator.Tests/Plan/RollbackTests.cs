@@ -14,18 +14,8 @@ public sealed class RollbackTests
     {
         var update = Report(World(Good)).Update!;
         Assert.Equal(Good, update.StableImage);
-        Assert.Contains("good", update.StableSpec, StringComparison.Ordinal);
+        Assert.Equal(SpecRevisions.NameOf(World(Good).Cluster()), update.StableRevision);
         Assert.Null(update.Failed);
-    }
-
-    [Fact]
-    public void What_no_pod_is_made_from_is_not_kept()
-    {
-        var (three, five) = (
-            World(Good),
-            World(Good).Spec(spec => spec with { Update = spec.Update with { SoakSeconds = 7 } })
-        );
-        Assert.Equal(Report(three).Update, Report(five).Update);
     }
 
     [Fact]
@@ -181,7 +171,7 @@ public sealed class RollbackTests
     static World Failing(int seconds)
     {
         var stable = Report(World(Good)).Update;
-        var world = World(Bad).Status(status => status with { Update = stable });
+        var world = World(Bad).Revision(World(Good)).Status(status => status with { Update = stable });
         for (var number = 1; number <= 2; number++)
             world.Member(number, member => member.PodImage = Good);
         return world.Member(3, member =>

@@ -167,17 +167,19 @@ public sealed class RolloutTests
     static World Served()
     {
         var world = new World().Formed(3);
-        return world.Status(status =>
-            status with
-            {
-                DefaultImage = World.Image,
-                Update = new UpdateStatus
+        return world
+            .Revision(world)
+            .Status(status =>
+                status with
                 {
-                    Stable = "the former template",
-                    StableImage = World.Image,
-                    StableSpec = Rollback.PodsOf(world.Cluster().Spec),
-                },
-            }
-        );
+                    DefaultImage = World.Image,
+                    Update = new UpdateStatus
+                    {
+                        Stable = "the former template",
+                        StableImage = World.Image,
+                        StableRevision = SpecRevisions.NameOf(world.Cluster()),
+                    },
+                }
+            );
     }
 }

@@ -356,7 +356,9 @@ public sealed class TemplateTurnTests
     {
         var before = Diagnosis.Of(new World().Formed(images.Length).DefaultImage(Old).View());
         var told = StatusReport.Build(before, Planner.Decide(before), error: null);
-        return Serving(images).Status(status => status with { Update = told.Update, Members = told.Members });
+        return Serving(images)
+            .Revision(new World().Formed(images.Length))
+            .Status(status => status with { Update = told.Update, Members = told.Members });
     }
 
     static void Lost(MemberBuilder member) => (member.HasSet, member.HasPod, member.Answers) = (false, false, false);

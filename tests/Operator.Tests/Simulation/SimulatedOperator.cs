@@ -134,6 +134,7 @@ sealed class SimulatedOperator : IDisposable
                 fence
             ),
             new StatusWriter(api, caches.Clusters, fence, events, log),
+            new RevisionWriter(api, caches.Revisions, fence, events),
             tokens,
             events,
             Metrics,
@@ -147,6 +148,7 @@ sealed class SimulatedOperator : IDisposable
         Watch("pods", caches.Pods);
         Watch("persistentvolumeclaims", caches.Claims);
         Watch("services", caches.Services);
+        Watch("controllerrevisions", caches.Revisions);
         Watch("poddisruptionbudgets", caches.Budgets);
         Watch("networkpolicies", caches.NetworkPolicies);
         Watch("storebackups", caches.Backups, dueBackups);

@@ -164,6 +164,9 @@ static class WorldState
         {
             var copy = (JsonObject)item.DeepClone();
             Strip(copy, left);
+            // The generation of the StoreCluster.
+            if (plural == "controllerrevisions")
+                copy.Remove("revision");
             // It names the backup that was taken first, by id and revision.
             if (plural == "storerestores")
                 Strip(copy, ["message"]);

@@ -1,0 +1,274 @@
+using k8s;
+using k8s.Models;
+using Operator.Controller;
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>The chart's admission policies and Pod Security Admission on a real API server.</summary>
+[Collection<ControlPlaneTests>]
+public sealed class KubernetesPolicyTests(ControlPlane plane)
+{
+    const string ForOperator = "admissionPolicies.operator.enabled=true";
+    const string Own = "labels: {storecluster.io/cluster: a}";
+    const string Backups = "backup: {target: {volume: {claimName: a}}, unencrypted: true}";
+
+    static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    /// <summary>Pod templates that violate the restricted profile, one control each.</summary>
+    static readonly string[] Unrestricted =
+    [
+        "hostNetwork: true",
+        "hostPID: true",
+        "hostIPC: true",
+        "volumes: [{name: a, hostPath: {path: /}}]",
+        "volumes: [{name: a, nfs: {server: a, path: /}}]",
+        "securityContext: {runAsUser: 0}",
+        "securityContext: {runAsNonRoot: false}",
+        "securityContext: {seccompProfile: {type: Unconfined}}",
+        "securityContext: {seLinuxOptions: {type: spc_t}}",
+        "securityContext: {sysctls: [{name: kernel.msgmax, value: '1'}]}",
+        "containers: [{name: store, ports: [{containerPort: 80, hostPort: 80}]}]",
+        "containers: [{name: store, securityContext: {privileged: true, allowPrivilegeEscalation: true}}]",
+        "containers: [{name: store, securityContext: {capabilities: {add: [SYS_ADMIN]}}}]",
+        "containers: [{name: store, securityContext: {capabilities: {drop: [NET_RAW]}}}]",
+        "containers: [{name: store, securityContext: {seLinuxOptions: {user: system_u}}}]",
+        "initContainers: [{name: a, image: a, securityContext: {capabilities: {drop: [ALL]}}}]",
+    ];
+
+    [Fact]
+    public async Task The_operators_token_writes_only_pods_that_Pod_Security_Admission_calls_restricted()
+    {
+        plane.Require();
+        await using var policies = new InstalledPolicies(plane);
+        await policies.InstallAsync(ForOperator);
+        await UntilRejectedAsync(policies.AsOperator, Member(policies, Template(Unrestricted[0])));
+        string[] allowed =
+        [
+            "replicas: 1",
+            $"{Backups}, bootstrap: {{restore: {{from: {{volume: {{claimName: b}} }} }} }}",
+            "bootstrap: {etcd: {endpoints: ['https://a:2379']}}",
+            Template("initContainers: [{name: proxy, image: a, restartPolicy: Always}]"),
+        ];
+        await AssertVerdictsAsync(policies.AsOperator, set => set, "restricted profile");
+        await AssertVerdictsAsync(policies.AsOperator, PodOf, "restricted profile");
+
+        await policies.RestrictAsync();
+        await UntilRejectedAsync(plane.Api, PodOf(Member(policies, Template(Unrestricted[0]))));
+        await AssertVerdictsAsync(plane.Api, PodOf, "violates PodSecurity");
+
+        async Task AssertVerdictsAsync<T>(KubeApi api, Func<V1StatefulSet, T> of, string words)
+            where T : class, IKubernetesObject<V1ObjectMeta>
+        {
+            foreach (var spec in allowed)
+                await AssertAsync(api, of(Member(policies, spec)), rejected: null);
+            foreach (var template in Unrestricted)
+                await AssertAsync(api, of(Member(policies, Template(template))), words);
+        }
+    }
+
+    [Fact]
+    public async Task The_operators_token_gains_no_traffic_credentials_or_objects_of_others()
+    {
+        plane.Require();
+        await using var policies = new InstalledPolicies(plane);
+        await policies.InstallAsync(ForOperator);
+        var api = policies.AsOperator;
+        T Object<T>(string body, string metadata = Own) =>
+            Yaml.Read<T>($"{{metadata: {{name: a, namespace: {policies.Namespace}, {metadata}}}, {body}}}");
+        V1Service Service(string spec, string selector = "storecluster.io/cluster") =>
+            Object<V1Service>($"spec: {{ports: [{{port: 1}}], selector: {{{selector}: a}}, {spec}}}");
+
+        var tokens = Member(policies, Template("automountServiceAccountToken: true"));
+        await UntilRejectedAsync(api, tokens);
+        await AssertAsync(api, tokens, "ServiceAccount credentials");
+        await UntilRejectedAsync(api, Service("externalIPs: [192.0.2.1]"));
+        await AssertAsync(api, Service("type: ClusterIP"), rejected: null);
+        await AssertAsync(api, Service("externalIPs: [192.0.2.1]"), "externalIPs");
+        await AssertAsync(api, Service("type: ExternalName, externalName: a.example"), "externalName");
+        await AssertAsync(api, Service("type: NodePort", selector: "app"), "only select members");
+        await AssertAsync(
+            api,
+            Object<V1NetworkPolicy>("spec: {podSelector: {}, ingress: [{}]}"),
+            "only select members"
+        );
+        await AssertAsync(api, Object<V1Secret>("type: bootstrap.kubernetes.io/token"), "Secrets of this type");
+        await AssertAsync(
+            api,
+            Member(
+                policies,
+                Template("volumes: [{name: a, projected: {sources: [{serviceAccountToken: {path: a}}]}}]")
+            ),
+            "ServiceAccount credentials"
+        );
+        var set = Member(policies, "replicas: 1");
+        Assert.Contains("only as a dry run", $"{(await api.CreateAsync(PodOf(set), Stop)).Error}");
+        set.Spec.VolumeClaimTemplates[0].Spec.VolumeName = "of-another-namespace";
+        await AssertAsync(api, set, "existing PersistentVolume");
+
+        var foreign = (await plane.Api.CreateAsync(Object<V1Secret>("type: Opaque", "labels: {}"), Stop)).Value!;
+        var key = new ObjectKey(policies.Namespace, "a");
+        var labels = new Fields { ["metadata"] = new Fields { ["labels"] = Labels.OfCluster("a") } };
+        Assert.Contains("storecluster.io label", $"{(await api.MergePatchAsync<V1Secret>(key, labels, Stop)).Error}");
+        Assert.Contains("storecluster.io label", $"{await api.DeleteAsync<V1Secret>(key, foreign.Uid(), Stop)}");
+    }
+
+    [Fact]
+    public async Task A_platform_restricts_images_and_pod_templates()
+    {
+        plane.Require();
+        await using var policies = new InstalledPolicies(plane);
+        await policies.InstallAsync(
+            "admissionPolicies.tenants.enabled=true,admissionPolicies.tenants.images={approved.example/*},"
+                + "admissionPolicies.tenants.podFields={nodeSelector,containers}"
+        );
+        await UntilRejectedAsync(plane.Api, Cluster(policies, "image: other/store"));
+        foreach (
+            var (spec, rejected) in new (string, string?)[]
+            {
+                ("replicas: 3", null),
+                ("image: 'localhost/store:2'", null),
+                (
+                    Template("nodeSelector: {a: b}, containers: [{name: store}, {name: a, image: approved.example/a}]"),
+                    null
+                ),
+                ("image: localhost/store-fork", "image localhost/store-fork is not allowed"),
+                ("image: approved.example.org/a", "is not allowed"),
+                (Template("containers: [{name: a, image: other/a}]"), "image other/a is not allowed"),
+                (Template("serviceAccountName: admin"), "spec.podTemplate.spec.serviceAccountName is not allowed"),
+            }
+        )
+            await AssertAsync(plane.Api, Cluster(policies, spec), rejected);
+
+        var key = new ObjectKey(policies.Namespace, "a");
+        Assert.Null((await plane.Api.CreateAsync(Cluster(policies, "replicas: 3"), Stop)).Error);
+        var change = new Fields { ["spec"] = new Fields { ["image"] = "other/store" } };
+        Assert.Contains(
+            "is not allowed",
+            $"{(await plane.Api.MergePatchAsync<StoreCluster>(key, change, Stop)).Error}"
+        );
+    }
+
+    [Fact]
+    public async Task The_operator_works_under_its_policies_and_keeps_its_revisions_adoptable()
+    {
+        plane.Require();
+        await using var policies = new InstalledPolicies(plane);
+        await policies.InstallAsync(ForOperator);
+        await policies.RestrictAsync();
+        await UntilRejectedAsync(policies.AsOperator, Member(policies, Template(Unrestricted[0])));
+        await using var process = Start(policies);
+        var wanted = Cluster(policies, $"{Backups}, {Template("nodeSelector: {kubernetes.io/hostname: nowhere}")}");
+        var key = new ObjectKey(policies.Namespace, "a");
+        foreach (var _ in new[] { "created", "adopted after --cascade=orphan" })
+        {
+            var uid = (await plane.Api.CreateAsync(wanted, Stop)).Value!.Uid();
+            await ControlPlane.UntilAsync(
+                "it has a pod and owns the revision that its status names",
+                async () =>
+                {
+                    var pods = await plane.Client.CoreV1.ListNamespacedPodAsync(
+                        key.Namespace,
+                        labelSelector: Labels.Member
+                    );
+                    var name = (await plane.Api.GetAsync<StoreCluster>(key, Stop)).Value!.Status?.AcceptedRevision;
+                    var revision = await plane.Api.GetAsync<V1ControllerRevision>(
+                        key with
+                        {
+                            Name = name ?? "a",
+                        },
+                        Stop
+                    );
+                    return pods.Items.Count > 0 && revision.Value?.GetController()?.Uid == uid ? null : process.Log;
+                },
+                seconds: 60
+            );
+            await plane.Client.CustomObjects.DeleteNamespacedCustomObjectAsync(
+                "storecluster.io",
+                "v1beta1",
+                key.Namespace,
+                "storeclusters",
+                key.Name,
+                propagationPolicy: "Orphan",
+                cancellationToken: Stop
+            );
+            await ControlPlane.UntilAsync(
+                "it is deleted",
+                async () => (await plane.Api.GetAsync<StoreCluster>(key, Stop)).Value is null,
+                seconds: 90
+            );
+        }
+
+        Assert.DoesNotContain("ValidatingAdmissionPolicy", process.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_pod_that_Pod_Security_Admission_rejects_is_reported_in_status()
+    {
+        plane.Require();
+        await using var policies = new InstalledPolicies(plane);
+        await policies.InstallAsync("replicaCount=1");
+        await policies.RestrictAsync();
+        await using var process = Start(policies);
+        Assert.Null((await plane.Api.CreateAsync(Cluster(policies, Template("hostPID: true")), Stop)).Error);
+        await ControlPlane.UntilAsync(
+            "Ready names the violation",
+            async () =>
+            {
+                var read = await plane.Api.GetAsync<StoreCluster>(new ObjectKey(policies.Namespace, "a"), Stop);
+                var ready = Conditions.Find(read.Value!.Status?.Conditions, ConditionTypes.Ready);
+                return ready?.Message.Contains("hostPID=true", StringComparison.Ordinal) == true
+                    ? null
+                    : $"{ready?.Message}";
+            },
+            seconds: 90
+        );
+    }
+
+    static OperatorProcess Start(InstalledPolicies policies) =>
+        new("one", policies.Namespace, KeyValuePair.Create("KUBECONFIG", (string?)policies.KubeConfig));
+
+    static string Template(string pod) => $"podTemplate: {{spec: {{{pod}}} }}";
+
+    static StoreCluster Cluster(InstalledPolicies policies, string spec) =>
+        new()
+        {
+            Metadata = new V1ObjectMeta { Name = "a", NamespaceProperty = policies.Namespace },
+            Spec = Yaml.Read<StoreClusterSpec>($"{{{spec}}}"),
+        };
+
+    static V1StatefulSet Member(InstalledPolicies policies, string spec)
+    {
+        var member = new MemberName("a", 1);
+        var ticket = Ticket.Form(member, policies.Namespace);
+        var set = MemberStatefulSet.Build(Cluster(policies, spec), member, ticket, "token", World.Image);
+        set.Metadata.OwnerReferences = null;
+        return set;
+    }
+
+    static V1Pod PodOf(V1StatefulSet set) => PodTrial.Pod(set);
+
+    /// <summary>A new policy takes effect after a moment.</summary>
+    static Task UntilRejectedAsync<T>(KubeApi api, T item)
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
+        ControlPlane.UntilAsync(
+            "the policy is in force",
+            async () =>
+                $"{await api.TryCreateAsync(item, Stop)}" is var error
+                && (error.Contains("denied request") || error.Contains("violates PodSecurity"))
+                    ? null
+                    : error,
+            seconds: 30
+        );
+
+    static async Task AssertAsync<T>(KubeApi api, T item, string? rejected)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        var error = await api.TryCreateAsync(item, Stop);
+        Assert.True(
+            rejected is null ? error is null : $"{error}".Contains(rejected, StringComparison.Ordinal),
+            $"expected {rejected ?? "no error"}, got \"{error}\" for {KubernetesJson.Serialize(item)}"
+        );
+    }
+}
