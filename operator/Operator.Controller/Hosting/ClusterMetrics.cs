@@ -27,12 +27,12 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
 
     /// <summary>How many series a metric may have. What is beyond goes into one series, which no alert sees.</summary>
     /// <remarks>Some 600 StoreClusters fit into the memory that the chart gives, and the conditions of each take up to
-    /// 60 series. It is no more than that because 80 bytes are set aside for each from the start.</remarks>
+    /// 30 series. It is no more than that because 80 bytes are set aside for each from the start.</remarks>
     public static int SeriesMost(string metric)
     {
         bool Begins(string subsystem) => metric.StartsWith($"storeoperator_{subsystem}_", StringComparison.Ordinal);
 
-        return metric == Condition ? 50_000
+        return metric == Condition ? 25_000
             : Begins("cluster") || Begins("certificate") ? 5_000
             : Begins("backup") || Begins("drill") || Begins("rollout") ? 2_000
             : 200;
@@ -113,7 +113,7 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
 
     static IEnumerable<(long, KeyValuePair<string, object?>[])> MembersByRoleAndState(StoreCluster cluster) =>
         (cluster.Status?.Members ?? [])
-            .GroupBy(member => (Role: member.Role ?? "None", member.State))
+            .GroupBy(member => (Role: member.Role ?? "Voter", member.State))
             .Select(group =>
                 ((long)group.Count(), new[] { Tag("role", group.Key.Role), Tag("state", group.Key.State) })
             );

@@ -24,18 +24,26 @@ sealed class StatusNotice(KubeApi api, Fence fence, TimeProvider time)
         var message = why.Length <= MessageMost ? why : why[..MessageMost];
         var before = ConditionsOf(document.RootElement);
         var types = TypesOf(typeof(T));
+        var generation = document.RootElement.GetProperty("metadata").GetProperty("generation").GetInt64();
         if (
-            types.All(type =>
+            before is [var first, ..]
+            && first["observedGeneration"]?.ToJsonString() == $"{generation}"
+            && types.All(type =>
                 Find(before, type) is { } old && Says(old, "reason", $"{reason}") && Says(old, "message", message)
             )
         )
             return null;
         var now = time.GetUtcNow().UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", null);
         var conditions = before
-            .Where(old => !types.Any(type => Says(old, "type", type)))
-            .Select(old => (JsonNode?)old.DeepClone())
-            .Concat(types.Select(type => Condition(type, reason, message, Find(before, type), now)));
-        var status = new JsonObject { ["conditions"] = new JsonArray([.. conditions]) };
+            .Where(old => !types.Append(ConditionTypes.Reconciling).Any(type => Says(old, "type", type)))
+            .Select(old => old.DeepClone());
+        var notices = types.Select(type => Condition(type, reason, message, Find(before, type), generation, now));
+        var status = new JsonObject
+        {
+            // Helm and Flux ignore the conditions of an older generation.
+            ["observedGeneration"] = generation,
+            ["conditions"] = new JsonArray([.. notices, .. conditions]),
+        };
         if (typeof(T) == typeof(StoreBackup) || typeof(T) == typeof(StoreRestore))
             status["message"] = message;
         fence.Require();
@@ -74,7 +82,14 @@ sealed class StatusNotice(KubeApi api, Fence fence, TimeProvider time)
     static bool Says(JsonObject condition, string field, string text) =>
         condition[field] is JsonValue value && value.TryGetValue<string>(out var said) && said == text;
 
-    static JsonObject Condition(string type, Reason reason, string message, JsonObject? before, string now)
+    static JsonObject Condition(
+        string type,
+        Reason reason,
+        string message,
+        JsonObject? before,
+        long generation,
+        string now
+    )
     {
         var status = type == ConditionTypes.Stalled ? "True" : "False";
         return new()
@@ -83,6 +98,7 @@ sealed class StatusNotice(KubeApi api, Fence fence, TimeProvider time)
             ["status"] = status,
             ["reason"] = reason.ToString(),
             ["message"] = message,
+            ["observedGeneration"] = generation,
             ["lastTransitionTime"] =
                 before is not null && Says(before, "status", status)
                     ? before["lastTransitionTime"]?.DeepClone() ?? now

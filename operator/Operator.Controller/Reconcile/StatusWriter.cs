@@ -32,44 +32,34 @@ sealed class StatusWriter(
         return null;
     }
 
-    /// <summary>A change of Ready is what people want to see in <c>kubectl describe</c>, and so is what becomes of
-    /// authentication.</summary>
+    /// <summary>Records events for the changes that users look for in <c>kubectl describe</c>.</summary>
     void Tell(StoreCluster cluster, StoreClusterStatus status)
     {
         if (Changed(cluster, status, ConditionTypes.Ready) is { } ready)
         {
             Log.ReadyChanged(log, ObjectCache<StoreCluster>.KeyOf(cluster), ready.Status, ready.Reason, ready.Message);
             Tell(cluster, ready);
+            if (Reasons.Of(ready) == Reason.ClusterIdConflict)
+                Telemetry.InvariantViolated(Telemetry.OneIdentity);
         }
 
+        if (Changed(cluster, status, ConditionTypes.Stalled) is { } stalled)
+            events.Warning(cluster, stalled.Reason, stalled.Message);
         foreach (var removed in status.RemovedMembers?.Except(cluster.Status?.RemovedMembers ?? []).Reverse() ?? [])
             events.Normal(
                 cluster,
                 "MemberRemoved",
                 $"{removed.Name} was removed ({removed.Reason}): {removed.Message}"
             );
-
-        // Nothing else is the worse for it, so no condition changes.
-        if (Refused(status) is { } monitor && Refused(cluster.Status)?.Message != monitor.Message)
-            events.Record(cluster, monitor.Reason, monitor.Message!);
-
-        if (Changed(cluster, status, ConditionTypes.IdentityConsistent) is { Status: "False" })
-            Telemetry.InvariantViolated(Telemetry.OneIdentity);
         if (Changed(cluster, status, ConditionTypes.CertificatesReady) is { } tls && Reasons.Of(tls).IsFault)
             Tell(cluster, tls);
         if (Changed(cluster, status, ConditionTypes.BackupReady) is { Status: not "Unknown" } backups)
             Tell(cluster, backups);
-        if (Changed(cluster, status, ConditionTypes.EtcdCopied) is { } copied)
-            Tell(cluster, copied);
-        if (
-            Changed(cluster, status, ConditionTypes.AuthReady) is { Status: not "Unknown" } auth
-            && !(Reasons.Of(auth) == Reason.AuthDisabled && Before(cluster, ConditionTypes.AuthReady) is null)
-        )
+        if (Changed(cluster, status, ConditionTypes.AuthReady) is { Status: not "Unknown" } auth)
             Tell(cluster, auth);
+        if (cluster.Status?.Auth is not null && status.Auth is null)
+            events.Record(cluster, Reason.AuthDisabled, "authentication is off");
     }
-
-    static BlockedStatus? Refused(StoreClusterStatus? status) =>
-        status?.Blocked?.FirstOrDefault(blocked => blocked.Reason == Reason.PodMonitorUnreadable);
 
     void Tell(StoreCluster cluster, V1Condition condition) =>
         events.Record(cluster, Reasons.Of(condition), condition.Message);

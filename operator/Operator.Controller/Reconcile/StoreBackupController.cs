@@ -20,7 +20,9 @@ sealed class StoreBackupController(
 
     public async Task<Result> ReconcileAsync(StoreBackup entity, CancellationToken cancellation)
     {
-        if (entity.Status is { Ended: true } || entity.Metadata.DeletionTimestamp is not null)
+        var isFinal =
+            entity.Status is { Ended: true } && entity.Status.ObservedGeneration == entity.Metadata.Generation;
+        if (isFinal || entity.Metadata.DeletionTimestamp is not null)
             return Result.Done;
         if (BroughtBack.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
             return Result.After(BroughtBack.LooksAgain);
@@ -31,13 +33,9 @@ sealed class StoreBackupController(
         var cluster = caches.Clusters.Get(key);
         var pods = caches.MembersPods(key);
         var reports = await agents.AllAsync(key, pods, cancellation);
-        var run = BackupRun.Decide(
-            entity,
-            cluster,
-            reports,
-            time.GetUtcNow().UtcDateTime,
-            refusals.GetValueOrDefault(own)
-        );
+        var now = time.GetUtcNow().UtcDateTime;
+        var run = BackupRun.Decide(entity, cluster, reports, now, refusals.GetValueOrDefault(own));
+        run = run with { Status = Outcome.Report(entity, run.Status, now) };
         if (run.Status != entity.Status)
         {
             if (

@@ -24,7 +24,9 @@ sealed class StoreRestoreController(
 
     public async Task<Result> ReconcileAsync(StoreRestore entity, CancellationToken cancellation)
     {
-        if (entity.Status is { Ended: true } || entity.Metadata.DeletionTimestamp is not null)
+        var isFinal =
+            entity.Status is { Ended: true } && entity.Status.ObservedGeneration == entity.Metadata.Generation;
+        if (isFinal || entity.Metadata.DeletionTimestamp is not null)
             return Result.Done;
         if (BroughtBack.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
             return Result.After(BroughtBack.LooksAgain);
@@ -42,7 +44,9 @@ sealed class StoreRestoreController(
         {
             Refused = refusals.GetValueOrDefault(own),
         };
-        var run = RestoreRun.Decide(entity, around, time.GetUtcNow().UtcDateTime);
+        var now = time.GetUtcNow().UtcDateTime;
+        var run = RestoreRun.Decide(entity, around, now);
+        run = run with { Status = Outcome.Report(entity, run.Status, around.Cluster, now) };
         if (run.Status != entity.Status)
         {
             if (

@@ -23,7 +23,7 @@ public sealed record EtcdSourceSpec
     [JsonPropertyName("switchOver")]
     [Doc(
         "False copies etcd, follows its writes, and serves nobody. True has etcd take no more writes, copies"
-            + " the rest, and serves. That takes seconds once EtcdCopied is True."
+            + " the rest, and serves. That takes seconds once Ready is True."
     )]
     public bool SwitchOver { get; init; }
 }

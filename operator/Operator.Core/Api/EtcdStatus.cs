@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Operator.Core;
 
-/// <summary>How far the copy of spec.bootstrap.etcd is. The condition EtcdCopied judges it.</summary>
+/// <summary>How far the copy of spec.bootstrap.etcd is. The condition Ready judges it.</summary>
 public sealed record EtcdStatus
 {
     [JsonPropertyName("clusterID")]

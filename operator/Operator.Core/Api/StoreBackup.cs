@@ -68,6 +68,10 @@ public sealed record StoreBackupStatus
     [JsonIgnore]
     public bool Ended => Phase is Succeeded or Failed;
 
+    [JsonPropertyName("observedGeneration")]
+    [Doc("The generation of the spec that this status describes.")]
+    public long? ObservedGeneration { get; init; }
+
     [JsonPropertyName("phase")]
     [Doc("Pending, Running, Succeeded or Failed. The last two are final.")]
     public string? Phase { get; init; }
@@ -125,10 +129,7 @@ public sealed record StoreBackupStatus
     public long? StoredBytes { get; init; }
 
     [JsonPropertyName("conditions")]
-    [Doc(
-        "Complete when it has succeeded and Failed when it has not, both absent before; Stalled while the"
-            + " operator cannot read this object or fails on it."
-    )]
+    [Doc("Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.")]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
 }

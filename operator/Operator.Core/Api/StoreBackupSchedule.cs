@@ -176,7 +176,7 @@ public sealed record StoreBackupScheduleStatus
     [JsonPropertyName("conditions")]
     [Doc(
         "Scheduled: True while there will be more. The message says what comes next, what was skipped, or what"
-            + " is wrong. Stalled: True while something has to be corrected."
+            + " is wrong. Reconciling and then Stalled are present while user action is needed."
     )]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }

@@ -10,23 +10,13 @@ namespace Operator.Core;
 [Resource("storecluster.io", "v1beta1", "StoreCluster", "storeclusters", ShortNames = ["store"])]
 [Doc("StoreCluster is an etcd-compatible, Raft-replicated key-value store that the operator forms, heals and scales.")]
 [Scale(".spec.replicas", ".status.replicas", ".status.selector")]
-[PrinterColumn(
-    "Ready",
-    "string",
-    ".status.conditions[?(@.type==\"Ready\")].status",
-    Description = "Every wanted member serves"
-)]
+[PrinterColumn("Ready", "string", ".status.conditions[?(@.type==\"Ready\")].status", Description = "Matches its spec")]
 [PrinterColumn("Status", "string", ".status.phase", Description = "What the cluster is doing")]
 [PrinterColumn("Members", "integer", ".status.readyReplicas", Description = "Members that serve")]
 [PrinterColumn("Desired", "integer", ".spec.replicas", Description = "Members that are wanted")]
 [PrinterColumn("Leader", "string", ".status.leader", Description = "The member that leads")]
 [PrinterColumn("Version", "string", ".status.version", Description = "The lowest version that runs")]
-[PrinterColumn(
-    "Reason",
-    "string",
-    ".status.conditions[?(@.type==\"Ready\")].reason",
-    Description = "Why Ready is what it is"
-)]
+[PrinterColumn("Reason", "string", ".status.conditions[0].reason", Description = "Of Stalled, Reconciling or Ready")]
 [PrinterColumn("Age", "date", ".metadata.creationTimestamp")]
 [PrinterColumn("Blocked", "string", ".status.blocked[0].reason", Description = "Why nothing moves", Priority = 1)]
 [PrinterColumn(
@@ -36,20 +26,7 @@ namespace Operator.Core;
     Description = "Backups are recent enough",
     Priority = 1
 )]
-[PrinterColumn(
-    "Operation",
-    "string",
-    ".status.journal.operation.kind",
-    Description = "The operation under way",
-    Priority = 1
-)]
-[PrinterColumn(
-    "Message",
-    "string",
-    ".status.conditions[?(@.type==\"Ready\")].message",
-    Description = "More on Ready",
-    Priority = 1
-)]
+[PrinterColumn("Message", "string", ".status.conditions[0].message", Description = "Details", Priority = 1)]
 [Cel(
     "size(self.metadata.name) <= 40",
     "metadata.name must be at most 40 characters: the names of pods and volumes are made from it"

@@ -9,14 +9,11 @@ public sealed record StoreClusterStatus
     [Doc("The spec's generation that this status answers to.")]
     public long? ObservedGeneration { get; init; }
 
-    [JsonPropertyName("observationTime")]
-    [Doc("When the members' numbers (lag, bytes) were taken. Numbers alone are written at most every 30 seconds.")]
-    public DateTime? ObservedAt { get; init; }
-
     [JsonPropertyName("phase")]
     [Doc(
-        "One word for people: Pending, Forming, Restoring, Following, Running, Full, Scaling, Updating,"
-            + " RolledBack, Degraded, Unavailable, Suspended, Paused, Invalid or Deleting. Programs read conditions."
+        "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded,"
+            + " Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Invalid or Deleting."
+            + " Automation should read conditions."
     )]
     public string? Phase { get; init; }
 
@@ -65,10 +62,6 @@ public sealed record StoreClusterStatus
     [JsonPropertyName("voters")]
     [Doc("Members that vote, by the store's own list when it was last read.")]
     public int? Voters { get; init; }
-
-    [JsonPropertyName("learners")]
-    [Doc("Members that receive the log and do not vote yet.")]
-    public int? Learners { get; init; }
 
     [JsonPropertyName("term")]
     [Doc("Raft's term: it grows with each election.")]
@@ -146,11 +139,8 @@ public sealed record StoreClusterStatus
 
     [JsonPropertyName("conditions")]
     [Doc(
-        "Ready, Available, Progressing, Reconciling, Degraded, QuorumHealthy, AllMembersReady, MembersUpdated,"
-            + " IdentityConsistent, TopologySatisfied, StorageHealthy, AuthReady, Stalled, Suspended and Paused;"
-            + " QuorumLost while members are lost and the others are no quorum, CertificatesReady with spec.tls,"
-            + " BackupReady with spec.backup, Restored with spec.bootstrap.restore and after a StoreRestore,"
-            + " EtcdCopied with spec.bootstrap.etcd."
+        "Ready, Available, StorageHealthy and CertificatesReady; AuthReady with spec.auth; BackupReady with"
+            + " spec.backup. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
     )]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
@@ -263,47 +253,31 @@ public sealed record StoreClusterStatus
 public sealed record MemberStatus
 {
     [JsonPropertyName("name")]
-    [Doc("Name of the member and of its StatefulSet.")]
+    [Doc("Name of the member and of its StatefulSet. Its pod is NAME-0.")]
     public required string Name { get; init; }
 
-    [JsonPropertyName("memberID")]
-    [Doc("The store's member id (hexadecimal); absent until it has joined.")]
-    public string? MemberId { get; init; }
-
     [JsonPropertyName("role")]
-    [Doc("Voter or Learner; absent until it has joined.")]
+    [Doc("Learner while it catches up without a vote; absent otherwise.")]
     public string? Role { get; init; }
 
     [JsonPropertyName("state")]
     [Doc("Ready, Starting, NotReady, Failed, Missing or Leaving.")]
     public required string State { get; init; }
 
-    [JsonPropertyName("pod")]
-    [Doc("Name of its pod.")]
-    public string? Pod { get; init; }
-
     [JsonPropertyName("node")]
     [Doc("Node that the pod runs on.")]
     public string? Node { get; init; }
 
-    [JsonPropertyName("zone")]
-    [Doc("Zone of that node, where Kubernetes tells it by a label of the pod (spec.spread).")]
-    public string? Zone { get; init; }
-
-    [JsonPropertyName("claim")]
-    [Doc("Its volume claim.")]
-    public string? Claim { get; init; }
+    [JsonPropertyName("claimMissing")]
+    [Doc("True while its PVC, data-NAME-0, does not exist.")]
+    public bool? ClaimMissing { get; init; }
 
     [JsonPropertyName("externalAddress")]
     [Doc("Where clients outside of Kubernetes reach it, with spec.services.members.")]
     public string? ExternalAddress { get; init; }
 
-    [JsonPropertyName("restarts")]
-    [Doc("How often the store was started again in this pod.")]
-    public int? Restarts { get; init; }
-
     [JsonPropertyName("version")]
-    [Doc("Version that the member reports.")]
+    [Doc("Version that the member reports, if it differs from status.version.")]
     public string? Version { get; init; }
 
     [JsonPropertyName("reason")]
@@ -313,18 +287,6 @@ public sealed record MemberStatus
     [JsonPropertyName("message")]
     [Doc("Why it is not Ready, in a sentence.")]
     public string? Message { get; init; }
-
-    [JsonPropertyName("lagEntries")]
-    [Doc("Entries of the log that the leader has and this member has not applied.")]
-    public long? LagEntries { get; init; }
-
-    [JsonPropertyName("dbBytes")]
-    [Doc("Bytes of its database on disk.")]
-    public long? DbBytes { get; init; }
-
-    [JsonPropertyName("dbInUseBytes")]
-    [Doc("Bytes that count for spec.server.quota.")]
-    public long? DbInUseBytes { get; init; }
 }
 
 public sealed record RemovedMemberStatus

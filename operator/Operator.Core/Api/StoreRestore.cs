@@ -191,6 +191,10 @@ public sealed record StoreRestoreStatus
     [JsonIgnore]
     public bool UnderWay => Phase is TakingSafetyBackup or Restoring or Joining;
 
+    [JsonPropertyName("observedGeneration")]
+    [Doc("The generation of the spec that this status describes.")]
+    public long? ObservedGeneration { get; init; }
+
     [JsonPropertyName("phase")]
     [Doc(
         "Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed. The last two are final."
@@ -252,10 +256,7 @@ public sealed record StoreRestoreStatus
     public DateTime? CompletedAt { get; init; }
 
     [JsonPropertyName("conditions")]
-    [Doc(
-        "Complete when it has succeeded and Failed when it has not, both absent before; Stalled while the"
-            + " operator cannot read this object or fails on it."
-    )]
+    [Doc("Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.")]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
 }

@@ -39,9 +39,6 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask)
                 ),
                 Ask: null
             );
-        // Whoever comes here has read it.
-        if (status.Conditions is not null)
-            status = status with { Conditions = null };
         var run = new BackupRun(status, Ask: null);
         if (status.Phase != StoreBackupStatus.Running || status.StartedAt is not { } started)
             return run with { Status = Start(backup, status.StartedAt, cluster, agents, now) };
@@ -155,7 +152,6 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask)
             Phase = StoreBackupStatus.Failed,
             Message = why,
             CompletedAt = now,
-            Conditions = Outcome.Of(null, StoreBackupStatus.Failed, why, generation: null, now),
         };
 
     static StoreBackupStatus Succeed(StoreBackupStatus status, AgentReport newest, AgentBackup full, DateTime now) =>
@@ -172,7 +168,6 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask)
             Time = full.Time.UtcDateTime,
             Bytes = full.Bytes,
             StoredBytes = full.StoredBytes,
-            Conditions = Outcome.Of(null, StoreBackupStatus.Succeeded, message: null, generation: null, now),
         };
 
     /// <summary>Who tells of the newest full backup that most agents see, or that there is none; null while most see

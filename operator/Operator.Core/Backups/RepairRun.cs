@@ -81,7 +81,8 @@ static class RepairRun
     /// nothing. What keeps them is not repeated here: the plugin makes a command from this message, and people paste
     /// it.</summary>
     static string MayReturn(StoreCluster cluster) =>
-        Says(cluster.Status, ConditionTypes.QuorumLost) || cluster.Status?.Repair is { CompletedAt: null }
+        Reasons.Of(Conditions.Find(cluster.Status?.Conditions, ConditionTypes.Ready)) == Reason.QuorumLost
+        || cluster.Status?.Repair is { CompletedAt: null }
             ? ""
             : ". As far as the operator knows, enough of them are not lost: condition Ready of the StoreCluster says"
                 + " what keeps them away";
@@ -202,7 +203,7 @@ static class RepairRun
     static List<string> Candidates(StoreCluster cluster)
     {
         var stopped = cluster.Status is { Repair: { CompletedAt: null, Lost: { } lost }, Members: { } members }
-            ? members.Where(member => member.Claim is not null && lost.Contains(member.Name))
+            ? members.Where(member => member.ClaimMissing != true && lost.Contains(member.Name))
             : [];
         return
         [

@@ -40,7 +40,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
         var status = restore.Status ?? new StoreRestoreStatus();
         if (status.Ended)
             return new RestoreRun(status, Ask: null);
-        var run = status.Phase switch
+        return status.Phase switch
         {
             null when restore.Spec.Confirm is not null && Labels.IsBroughtBack(restore.Metadata) => new RestoreRun(
                 Fail(
@@ -72,19 +72,6 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
                 Ask: null
             ),
             _ => new RestoreRun(Plan(restore, status, around, now), Ask: null),
-        };
-        return run with
-        {
-            Status = run.Status with
-            {
-                Conditions = Outcome.Of(
-                    restore.Status?.Conditions,
-                    run.Status.Phase,
-                    run.Status.Message,
-                    restore.Metadata.Generation,
-                    now
-                ),
-            },
         };
     }
 
@@ -297,11 +284,11 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
 
         if (seen.FormedAt is null)
             return status with { Phase = StoreRestoreStatus.Restoring, Message = Restoring(status, cluster) };
-        // While it is paused, members that serve are not all that are wanted.
+        // Ready is also True while the cluster is paused or suspended.
         return
             ready is { Status: "True" }
-            && ready.ObservedGeneration == cluster.Metadata.Generation
-            && !cluster.Spec.Paused
+            && seen.ObservedGeneration == cluster.Metadata.Generation
+            && cluster.Spec is { Paused: false, Suspend: false }
             ? status with
             {
                 Phase = StoreRestoreStatus.Succeeded,
@@ -329,15 +316,15 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
     /// <summary>A restore that fails tries on; what to do about it is said here.</summary>
     static string Restoring(StoreRestoreStatus status, StoreCluster cluster)
     {
-        var restored = Conditions.Find(cluster.Status!.Conditions, ConditionTypes.Restored);
-        if (restored is { Reason: nameof(Reason.RestoreFailed) })
-            return $"{restored.Message}. To restore something else, delete this StoreRestore and make"
+        var ready = Conditions.Find(cluster.Status!.Conditions, ConditionTypes.Ready);
+        if (Reasons.Of(ready) == Reason.RestoreFailed)
+            return $"{ready!.Message}. To restore something else, delete this StoreRestore and make"
                 + $" another{Kept(status)}{GoBack(cluster)}";
         if (cluster.Spec.Paused)
             return $"StoreCluster {cluster.Metadata.Name} is paused; take spec.paused away";
         if (cluster.Spec.Suspend)
             return $"StoreCluster {cluster.Metadata.Name} is suspended; take spec.suspend away";
-        return restored?.Message ?? "the members of the former epoch are being stopped";
+        return ready?.Message ?? "the members of the former epoch are being stopped";
     }
 
     /// <summary>Without any backup that can be restored, another StoreRestore would fail as well.</summary>

@@ -87,7 +87,7 @@ public sealed record ScheduleRun(
         // What is due before it is first in force is settled by that: it was not wanted then.
         var idle = told with { SettledUntil = told.SettledUntil ?? now };
         if (Wrong(schedule, zone, out var times) is { } wrong)
-            return (rest with { Status = idle }).Say(schedule, wrong, now, next: null).Stall(schedule, wrong, now);
+            return (rest with { Status = idle }).Say(schedule, wrong, now, next: null);
         if (schedule.Spec.Suspend)
             return (rest with { Status = idle with { InForce = null } }).Say(
                 schedule,
@@ -143,10 +143,8 @@ public sealed record ScheduleRun(
         );
         return before with
         {
-            Conditions =
-            [
-                Conditions.Set(before.Conditions, ScheduledCondition, value, schedule.Metadata.Generation, now),
-            ],
+            ObservedGeneration = schedule.Metadata.Generation,
+            Conditions = ConditionsOf(schedule, value, now),
         };
     }
 
@@ -338,42 +336,15 @@ public sealed record ScheduleRun(
     ScheduleRun Say(StoreBackupSchedule schedule, ConditionValue value, DateTime now, DateTime? next) =>
         this with
         {
-            Status = Status with
-            {
-                NextScheduleTime = next,
-                Conditions =
-                [
-                    Conditions.Set(
-                        schedule.Status?.Conditions,
-                        ScheduledCondition,
-                        value,
-                        schedule.Metadata.Generation,
-                        now
-                    ),
-                ],
-            },
+            Status = Status with { NextScheduleTime = next, Conditions = ConditionsOf(schedule, value, now) },
         };
 
-    /// <summary>Tools that wait for health know this condition, and not our own.</summary>
-    ScheduleRun Stall(StoreBackupSchedule schedule, ConditionValue wrong, DateTime now) =>
-        this with
-        {
-            Status = Status with
-            {
-                Conditions =
-                [
-                    .. Status.Conditions ?? [],
-                    Conditions.Set(
-                        schedule.Status?.Conditions,
-                        ConditionTypes.Stalled,
-                        wrong with
-                        {
-                            Status = "True",
-                        },
-                        schedule.Metadata.Generation,
-                        now
-                    ),
-                ],
-            },
-        };
+    static IReadOnlyList<V1Condition> ConditionsOf(StoreBackupSchedule schedule, ConditionValue value, DateTime now)
+    {
+        var (before, generation) = (schedule.Status?.Conditions, schedule.Metadata.Generation);
+        var scheduled = Conditions.Set(before, ScheduledCondition, value, generation, now);
+        return value.Reason.Class == ReasonClass.NeedsAction
+            ? [scheduled, Progress.Of(before, value, generation, now)]
+            : [scheduled];
+    }
 }

@@ -218,9 +218,10 @@ public static class MemberStatefulSet
             Resources = Resources(cluster.Spec.Resources),
             // Startup: five minutes, for a log to be replayed. Liveness asks only whether the process turns over, never
             // for a quorum: restarting members of a cluster that has lost its quorum makes it worse.
-            StartupProbe = Probe("/livez", periodSeconds: 2, failureThreshold: 150),
-            LivenessProbe = Probe("/livez", periodSeconds: 10, failureThreshold: 6),
-            ReadinessProbe = Probe("/readyz", periodSeconds: 3, failureThreshold: 3),
+            // The initial delays cover a normal start, for which each failed probe would be a Warning event.
+            StartupProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 2, failureThreshold: 150),
+            LivenessProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 10, failureThreshold: 6),
+            ReadinessProbe = Probe("/readyz", delaySeconds: 4, periodSeconds: 3, failureThreshold: 3),
             SecurityContext = Restricted(),
             VolumeMounts =
             [
@@ -266,7 +267,7 @@ public static class MemberStatefulSet
             Capabilities = new V1Capabilities { Drop = ["ALL"] },
         };
 
-    static V1Probe Probe(string path, int periodSeconds, int failureThreshold) =>
+    static V1Probe Probe(string path, int delaySeconds, int periodSeconds, int failureThreshold) =>
         new()
         {
             HttpGet = new V1HTTPGetAction
@@ -275,6 +276,7 @@ public static class MemberStatefulSet
                 Port = "metrics",
                 Scheme = "HTTP",
             },
+            InitialDelaySeconds = delaySeconds,
             PeriodSeconds = periodSeconds,
             FailureThreshold = failureThreshold,
             TimeoutSeconds = 5,

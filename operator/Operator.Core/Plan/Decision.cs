@@ -49,4 +49,7 @@ public sealed record Plan(Step? Step, RuleId Rule, IReadOnlyList<BlockedStatus> 
 {
     /// <summary>What was refused a while ago: to be tried again while there is nothing else to do.</summary>
     public Step? Again { get; init; }
+
+    /// <summary>Why planning stopped early; null if it ended with a step or evaluated every rule.</summary>
+    public BlockedStatus? Halt => Step is null && Rule != RuleId.Steady ? Blocked[^1] : null;
 }

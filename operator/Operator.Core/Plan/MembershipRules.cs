@@ -156,10 +156,7 @@ static class MembershipRules
                 );
         return CaughtUp(diagnosis, joining)
             ? new Decision.Act(new Step.Promote(joining.Name, joining.Listed.Id))
-            : new Decision.Halt(
-                Reason.LearnerCatchingUp,
-                $"{joining.Name} has yet to apply what the leader has; status.members.lagEntries says how much"
-            );
+            : new Decision.Halt(Reason.LearnerCatchingUp, $"{joining.Name} is catching up with the leader");
     }
 
     static Decision Add(Diagnosis diagnosis, MemberName member)

@@ -33,9 +33,14 @@ static class ObjectRules
     public static Decision Budget(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.Spec.Disruption.Budget != DisruptionSpec.None)
-            return Keep(DisruptionBudget.Build(view.Cluster, diagnosis.Voters.Count()), view.Budgets)
+        return view.Spec.Disruption.Budget == DisruptionSpec.None
+            ? RemoveBudget(view)
+            : Keep(DisruptionBudget.Build(view.Cluster, diagnosis.Voters.Count()), view.Budgets)
                 ?? Decision.NothingToDo;
+    }
+
+    internal static Decision RemoveBudget(ClusterView view)
+    {
         var unwanted = view.Budgets.FirstOrDefault(budget =>
             budget.Metadata is { DeletionTimestamp: null } metadata && metadata.Name == Names.Budget(view.Name)
         );

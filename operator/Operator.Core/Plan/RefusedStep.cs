@@ -15,13 +15,4 @@ public sealed record RefusedStep(Reason Reason, string Why, DateTime Since, Date
     internal Decision.Decline Decline => new(Reason, Why);
 
     internal bool IsDue(DateTime now) => GrowingPause.IsOver(Since, At, now);
-
-    /// <summary>What the operator gets no further with; null when there is nothing.</summary>
-    internal static string? Stalling(ClusterView view, Plan plan) =>
-        view
-            .RefusedSteps.Values.Where(refused =>
-                refused.Reason == Reason.ObjectRejected && view.ObservedAt - refused.Since >= Lasting
-            )
-            .Select(refused => refused.Why)
-            .FirstOrDefault(why => plan.Blocked.Any(blocked => blocked.Message == why));
 }

@@ -126,7 +126,8 @@ static class Rollback
             diagnosis.Members is not [{ Wanted: { } wanted }, ..]
             // Until its turn or window comes, a cluster is ready with what it had.
             || diagnosis.Members.Any(member => member.Outdated)
-            || ReadyCondition.Judge(diagnosis, plan).Status != "True"
+            || ReadyCondition.Judge(diagnosis, plan)
+                is not { Status: "True", Reason: not (Reason.Suspended or Reason.FollowingEtcd) }
         )
             return kept;
         return new UpdateStatus

@@ -57,11 +57,14 @@ static class SafetyRules
         {
             View = view with { Cluster = view.Cluster with { Spec = view.Spec with { Paused = false } } },
         };
-        var next = ProgressingCondition.Judge(resumed, Planner.Decide(resumed));
+        var plan = Planner.Decide(resumed);
+        var next =
+            plan.Step is { } step ? StepText.Of(step)
+            : plan.Blocked is [var first, ..] ? first.Message
+            : null;
         return new Decision.Halt(
             Reason.Paused,
-            "spec.paused is set: nothing is changed until it is taken away"
-                + (next.Reason == Reason.Steady ? "" : $". What comes then: {next.Message}")
+            $"spec.paused is set, so nothing is changed{(next is null ? "" : $". Pending: {next}")}"
         );
     }
 

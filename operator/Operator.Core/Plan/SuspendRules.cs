@@ -21,10 +21,17 @@ static class SuspendRules
             .Select(member => new Step.ScaleStatefulSet(member.Name, member.Set!.Metadata.Uid, wanted));
         if (view.First(others) is { } scale)
             return scale;
+        // A budget without pods is never satisfied, and Helm and Flux would wait for it.
+        if (view.Spec.Suspend && ObjectRules.RemoveBudget(view) is Decision.Act remove)
+            return remove;
         return view.Spec.Suspend ? new Decision.Halt(Reason.Suspended, Words(diagnosis)) : Decision.NothingToDo;
     }
 
-    /// <summary>Why nobody is stopped.</summary>
+    public static bool IsComplete(Diagnosis diagnosis) =>
+        diagnosis.Members.All(member => member is { Pod: null, Set: null or { Spec.Replicas: 0 } })
+        && ObjectRules.RemoveBudget(diagnosis.View) is Decision.Pass;
+
+    /// <summary>Why no member is stopped.</summary>
     static string? Kept(Diagnosis diagnosis) =>
         diagnosis.Members.Select(VolumeRules.LostWithPod).FirstOrDefault(lost => lost is not null);
 
@@ -36,5 +43,5 @@ static class SuspendRules
             ? $"spec.suspend is set: no member runs, and volume claim {bare.Name.Claim} is gone. Is its"
                 + $" PersistentVolume still there? Then {VolumeRules.Free}, and make the claim anew for it before you"
                 + " go on: else the member gets an empty one"
-        : "spec.suspend is set: no member runs, and the volumes are kept; set it to false to go on";
+        : "spec.suspend is set: no member runs, and the volumes are kept; set it to false to resume";
 }

@@ -214,8 +214,7 @@ static class VolumeRules
     {
         var view = diagnosis.View;
         var isLate =
-            Conditions.Find(view.Status.Conditions, ConditionTypes.MembersUpdated)
-                is { Status: "False", LastTransitionTime: var since }
+            Conditions.Find(view.Status.Conditions, ConditionTypes.UpdatePending) is { LastTransitionTime: var since }
             && view.ObservedAt - since >= GrowthPatience;
         return
             !isLate

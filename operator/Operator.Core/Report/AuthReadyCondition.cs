@@ -1,14 +1,14 @@
 namespace Operator.Core;
 
-/// <summary>True when authentication is as the spec wants it: on, with root's password the Secret's; or not the
-/// operator's concern.</summary>
+/// <summary>True when authentication is as the spec wants it: on, with root's password the Secret's. Absent without
+/// spec.auth, once authentication is off.</summary>
 static class AuthReadyCondition
 {
-    public static ConditionValue Judge(Diagnosis diagnosis)
+    public static ConditionValue? Judge(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Auth is not { } auth)
-            return new ConditionValue("True", Reason.AuthDisabled, "there is no spec.auth");
+            return null;
         if (diagnosis.InvalidSpec is { } invalid)
             return new ConditionValue("Unknown", Reason.InvalidSpec, invalid);
         if (AuthRules.Keep(diagnosis) is Decision.Halt { Reason: Reason.LockedOut } locked)

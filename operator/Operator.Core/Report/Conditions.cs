@@ -6,24 +6,14 @@ public static class ConditionTypes
 {
     public const string Ready = "Ready";
     public const string Available = "Available";
-    public const string Progressing = "Progressing";
     public const string Reconciling = "Reconciling";
     public const string Stalled = "Stalled";
-    public const string MembersUpdated = "MembersUpdated";
+    public const string UpdatePending = "UpdatePending";
     public const string Degraded = "Degraded";
-    public const string QuorumHealthy = "QuorumHealthy";
-    public const string QuorumLost = "QuorumLost";
-    public const string AllMembersReady = "AllMembersReady";
-    public const string IdentityConsistent = "IdentityConsistent";
-    public const string TopologySatisfied = "TopologySatisfied";
     public const string StorageHealthy = "StorageHealthy";
     public const string AuthReady = "AuthReady";
     public const string CertificatesReady = "CertificatesReady";
     public const string BackupReady = "BackupReady";
-    public const string Restored = "Restored";
-    public const string EtcdCopied = "EtcdCopied";
-    public const string Suspended = "Suspended";
-    public const string Paused = "Paused";
 }
 
 /// <param name="Status">True, False or Unknown.</param>

@@ -1,42 +1,80 @@
+using k8s;
 using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>
-/// How something that is done once has ended, as a Job says it: Complete or Failed, and neither before. <c>kubectl
-/// wait</c> goes by them.
-/// </summary>
-static class Outcome
+/// <summary>The conditions of a StoreBackup or StoreRestore: Complete or Failed as in a Job, for <c>kubectl wait</c>,
+/// and <see cref="Progress"/> for Helm and Flux.</summary>
+public static class Outcome
 {
     public const string Complete = "Complete",
         Failed = "Failed";
 
-    /// <param name="phase">Of a StoreBackup or StoreRestore, whose last ones have the same names.</param>
-    public static IReadOnlyList<V1Condition>? Of(
+    public static StoreBackupStatus Report(StoreBackup backup, StoreBackupStatus status, DateTime now)
+    {
+        var reason = Final(status.Phase) ?? Reason.BackupRunning;
+        return status with
+        {
+            ObservedGeneration = backup.Metadata.Generation,
+            Conditions = Of(backup.Status?.Conditions, reason, status.Message, backup.Metadata.Generation, now),
+        };
+    }
+
+    public static StoreRestoreStatus Report(
+        StoreRestore restore,
+        StoreRestoreStatus status,
+        StoreCluster? cluster,
+        DateTime now
+    )
+    {
+        var stalled = Conditions.Find(cluster?.Status?.Conditions, ConditionTypes.Stalled);
+        // Until the cluster has begun the new epoch, it may be stalled by the very fault that this restore repairs.
+        var (reason, message) = status.Phase switch
+        {
+            StoreRestoreStatus.AwaitingConfirmation => (Reason.AwaitingConfirmation, status.Message),
+            StoreRestoreStatus.Restoring
+            or StoreRestoreStatus.Joining when stalled is not null && cluster!.Status!.Epoch == status.EpochAfter => (
+                Reasons.Of(stalled),
+                stalled.Message
+            ),
+            _ => (Final(status.Phase) ?? Reason.Restoring, status.Message),
+        };
+        return status with
+        {
+            ObservedGeneration = restore.Metadata.Generation,
+            Conditions = Of(restore.Status?.Conditions, reason, message, restore.Metadata.Generation, now),
+        };
+    }
+
+    /// <summary>Both kinds have the same names for their final phases.</summary>
+    static Reason? Final(string? phase) =>
+        phase switch
+        {
+            StoreBackupStatus.Succeeded => Reason.Succeeded,
+            StoreBackupStatus.Failed => Reason.Failed,
+            _ => null,
+        };
+
+    static IReadOnlyList<V1Condition> Of(
         IReadOnlyList<V1Condition>? before,
-        string? phase,
+        Reason reason,
         string? message,
         long? generation,
         DateTime now
     )
     {
-        var type = phase switch
+        var value = new ConditionValue("True", reason, message ?? "");
+        V1Condition[] conditions = reason switch
         {
-            StoreBackupStatus.Succeeded => Complete,
-            StoreBackupStatus.Failed => Failed,
-            _ => null,
-        };
-        return type is null
-            ? null
-            :
+            Reason.Succeeded => [Conditions.Set(before, Complete, value, generation, now)],
+            Reason.Failed =>
             [
-                Conditions.Set(
-                    before,
-                    type,
-                    new ConditionValue("True", type == Complete ? Reason.Succeeded : Reason.Failed, message ?? ""),
-                    generation,
-                    now
-                ),
-            ];
+                Conditions.Set(before, Failed, value, generation, now),
+                Conditions.Set(before, ConditionTypes.Stalled, value, generation, now),
+            ],
+            _ => [Progress.Of(before, value, generation, now)],
+        };
+        // Statuses are compared as records, and so their lists by reference.
+        return KubernetesJson.Serialize(conditions) == KubernetesJson.Serialize(before) ? before! : conditions;
     }
 }

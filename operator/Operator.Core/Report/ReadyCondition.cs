@@ -2,148 +2,162 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>True when what was asked for is there: the wanted number of voters serve, from the wanted template, and
-/// nothing is under way. While the cluster is paused nobody expects that: then it is True when every voter serves, as
-/// it stands.</summary>
+/// <summary>True when the members are in the state that the spec asks for: serving from the current template, or
+/// suspended, paused or following an etcd. Whether clients are served is <see cref="AvailableCondition"/>.</summary>
 static class ReadyCondition
 {
     public static ConditionValue Judge(Diagnosis diagnosis, Plan plan)
     {
+        var view = diagnosis.View;
         if (diagnosis.InvalidSpec is { } error)
-            return new ConditionValue("False", Reason.InvalidSpec, error);
-        if (diagnosis.View.Cluster.Metadata.DeletionTimestamp is not null)
-            return new ConditionValue("False", Reason.Deleting, "the StoreCluster is being deleted");
-        if (QuorumLostCondition.Judge(diagnosis) is { } lost)
-            return lost with { Status = "False", Reason = Reason.QuorumLost };
-        // All may serve, and clients read other data from one than from the next.
-        if (SafetyRules.ClusterIdConflict(diagnosis) is Decision.Halt conflict)
-            return new ConditionValue("False", conflict.Reason, conflict.Message);
-        if (plan.Blocked.FirstOrDefault(blocked => blocked.Reason == Reason.SeedLost) is { } seed)
-            return new ConditionValue("False", seed.Reason, seed.Message!);
-        // What a person has to act on comes before what passes by itself.
-        if (diagnosis.Members.FirstOrDefault(member => member.Health.State == MemberState.Failed) is { } failed)
-            return new ConditionValue("False", failed.Health.Reason, failed.Health.Message);
-        if (plan.Blocked.FirstOrDefault(blocked => blocked.Reason == Reason.PodRejected) is { } refused)
-            return new ConditionValue("False", refused.Reason, refused.Message!);
-        if (plan is { Rule: RuleId.Certificates, Step: null, Blocked: [.., var certificates] })
-            return new ConditionValue("False", certificates.Reason, certificates.Message!);
-        if (plan is { Rule: RuleId.Token, Step: null, Blocked: [.., var source] })
-            return new ConditionValue("False", source.Reason, source.Message!);
-        if (!diagnosis.View.Formed)
-            return diagnosis.View.Status.Restoration is null
-                ? new ConditionValue(
-                    "False",
-                    Reason.Bootstrapping,
-                    First(diagnosis) ?? Kept(diagnosis) ?? "the cluster is being formed"
-                )
-                : new ConditionValue(
-                    "False",
-                    Reason.Restoring,
-                    First(diagnosis) ?? "the cluster is being taken back to a backup"
-                );
-        // Clients may be served while nobody answers the operator.
-        if (diagnosis.View.Membership is null && AvailableCondition.Judge(diagnosis) is { Status: "Unknown" } unknown)
-            return unknown with { Status = "False" };
-        if (diagnosis.View.Membership is null)
-            return new ConditionValue(
-                "False",
-                Reason.NoQuorum,
-                First(diagnosis) ?? "the store's member list cannot be read"
+            return Not(Reason.InvalidSpec, error);
+        if (view.Cluster.Metadata.DeletionTimestamp is not null)
+            return Not(Reason.Deleting, "the StoreCluster is being deleted");
+        if (view.Spec.Suspend && SuspendRules.IsComplete(diagnosis))
+            return new("True", Reason.Suspended, SuspendRules.Words(diagnosis));
+        if (view.Spec is { Suspend: true, Paused: false })
+            return Not(Reason.Suspending, SuspendRules.Words(diagnosis));
+        if (view is { Spec.Paused: true, Status.ClusterToken: null })
+            return new("True", Reason.Paused, "spec.paused is set; the cluster bootstraps when it is set to false");
+        return Fault(diagnosis, plan)
+            ?? (
+                !view.Formed ? Bootstrap(diagnosis)
+                : AvailableCondition.Judge(diagnosis) is { Status: not "True" } outage ? Unavailable(diagnosis, outage)
+                : view.Spec.Paused ? Paused(diagnosis, plan)
+                : Membership(diagnosis, plan) ?? Templates(diagnosis, plan)
             );
-        if (diagnosis.View.Spec.Paused)
-            return AsItStands(diagnosis);
-        var wanted = diagnosis.View.Spec.Replicas;
-        var ready = diagnosis.HealthyVoters.Count();
-        if (diagnosis.Operation is { } operation && plan.Step is not (Step.FinishOperation or Step.FinishRemoval))
-            return new ConditionValue(
-                "False",
-                operation.Kind == Operations.Remove ? Reason.RemovingMember : Reason.AddingMember,
-                $"{ready} of {wanted} members serve; {operation.Kind} of {operation.Member} is under way"
-            );
-        if (First(diagnosis) is { } message)
-            return new ConditionValue("False", Reason.MemberNotReady, $"{ready} of {wanted} members serve; {message}");
-        if (ready != wanted)
-            return new ConditionValue("False", Reason.Scaling, $"{ready} of {wanted} members serve");
-        // They answer, but refuse writes, or hold different data.
-        if (StorageCondition.Judge(diagnosis) is { Status: "False" } storage)
-            return storage;
-        // Status is written before the step: what is wanted is not there because it is about to be.
-        if (plan.Step is Step.Apply { Object: V1StatefulSet set })
-            return new ConditionValue(
-                "False",
-                Reason.Updating,
-                $"the template of {set.Metadata.Name} is being changed"
-            );
-        if (Replacement.Requested(diagnosis) is { } requested)
-            return new ConditionValue("False", Reason.Replacing, $"{requested.Name} is about to be replaced");
-        if (
-            plan.Blocked.All(blocked => !IsForLater(blocked))
-            && VolumeRules.OfFormerClass(diagnosis).FirstOrDefault() is { } former
-        )
-            return new ConditionValue(
-                "False",
-                Reason.Replacing,
-                $"{former.Name} has its volume of another StorageClass than"
-                    + $" {diagnosis.View.Spec.Storage.StorageClassName}, and is about to be replaced"
-            );
-        // Until its window opens or its turn comes nobody is to wait for it, and MembersUpdated tells.
-        if (plan.Blocked.FirstOrDefault(IsForLater) is { } later)
-            return new ConditionValue(
-                "True",
-                Reason.MembersReady,
-                $"{ready} of {wanted} members serve; {later.Message}"
-            );
-        if (diagnosis.Members.FirstOrDefault(member => member.Outdated) is { } outdated)
-            return new ConditionValue(
-                "False",
-                Reason.Updating,
-                $"pod {outdated.Name.Pod} still runs the former template"
-            );
-        if (AuthReadyCondition.Missing(diagnosis) is { } unasked)
-            return unasked with { Status = "False" };
-        return Rollback.IsInForce(diagnosis.View)
-            ? new ConditionValue(
-                "False",
-                Reason.RolledBack,
-                $"{diagnosis.View.Status.Update!.Message}; the former template is back until the spec changes"
-            )
-            : new ConditionValue("True", Reason.MembersReady, $"{ready} of {wanted} members serve");
     }
 
-    static bool IsForLater(BlockedStatus blocked) =>
-        blocked.Reason is Reason.OutsideUpdateWindow or Reason.RolloutThrottled;
+    static ConditionValue Not(Reason reason, string message) => new("False", reason, message);
 
-    static ConditionValue AsItStands(Diagnosis diagnosis)
+    static ConditionValue? Fault(Diagnosis diagnosis, Plan plan)
     {
-        var (ready, voters) = (diagnosis.HealthyVoters.Count(), diagnosis.Voters.Count());
-        if (diagnosis.Voters.FirstOrDefault(voter => !voter.Ready) is { } silent)
-            return new ConditionValue(
-                "False",
-                Reason.MemberNotReady,
-                $"{ready} of {voters} members serve; {silent.Health.Message}"
-            );
+        if (QuorumLoss.Describe(diagnosis) is { } lost)
+            return Not(Reason.QuorumLost, lost);
+        // All members may be ready and still serve different data.
+        if (SafetyRules.ClusterIdConflict(diagnosis) is Decision.Halt conflict)
+            return Not(conflict.Reason, conflict.Message);
+        if (
+            plan.Halt is { } halt
+            && (halt.Reason.Class == ReasonClass.NeedsAction || (!diagnosis.View.Formed && halt.Rule != RuleId.Form))
+        )
+            return Not(halt.Reason, halt.Message!);
+        if (diagnosis.Members.FirstOrDefault(member => member.Health.State == MemberState.Failed) is { } failed)
+            return Not(failed.Health.Reason, failed.Health.Message + RestoreReport.Advice(diagnosis.View, failed));
+        return plan.Blocked.FirstOrDefault(blocked => blocked.Reason == Reason.PodRejected) is { } rejected
+            ? Not(rejected.Reason, rejected.Message!)
+            : null;
+    }
+
+    static ConditionValue Bootstrap(Diagnosis diagnosis)
+    {
+        if (EtcdCopyReport.Judge(diagnosis.View) is { } copy)
+            return copy;
+        var unready = FirstUnready(diagnosis);
+        return RestoreReport.Source(diagnosis.View) is { } source
+            ? Not(Reason.Restoring, $"restoring {source}{(unready is null ? "" : $"; {unready}")}")
+            : Not(Reason.Bootstrapping, unready ?? Kept(diagnosis) ?? "the cluster is bootstrapping");
+    }
+
+    static ConditionValue Unavailable(Diagnosis diagnosis, ConditionValue outage)
+    {
+        var message = outage.Reason == Reason.NoQuorum ? FirstUnready(diagnosis) ?? outage.Message : outage.Message;
+        // Only a single member is unavailable during an update.
+        return Ongoing(diagnosis) is { } change && (change != Reason.Updating || diagnosis.Members.Count == 1)
+            ? Not(outage.Reason == Reason.NoQuorum ? change : outage.Reason, message)
+            : Not(outage.Reason, message);
+    }
+
+    /// <summary>The requested change that explains why members are not ready. Keeping it as the reason until the
+    /// cluster is ready gives one Normal event per change, and no warning for planned downtime.</summary>
+    static Reason? Ongoing(Diagnosis diagnosis) =>
+        Reasons.Of(Conditions.Find(diagnosis.View.Status.Conditions, ConditionTypes.Ready)) switch
+        {
+            Reason.Suspending or Reason.Suspended or Reason.Resuming => Reason.Resuming,
+            Reason.Bootstrapping or Reason.SwitchingOver => Reason.Bootstrapping,
+            Reason.Restoring => Reason.Restoring,
+            Reason.Updating => Reason.Updating,
+            _ => null,
+        };
+
+    /// <summary>The members are judged as they are, because nothing is changed to match the spec.</summary>
+    static ConditionValue Paused(Diagnosis diagnosis, Plan plan)
+    {
+        var count = $"{diagnosis.HealthyVoters.Count()} of {diagnosis.Voters.Count()} members are ready";
+        if (diagnosis.Voters.FirstOrDefault(voter => !voter.Ready) is { } unready)
+            return Not(Reason.MemberNotReady, $"{count}; {unready.Health.Message}");
         return StorageCondition.Judge(diagnosis) is { Status: "False" } storage
             ? storage
-            : new ConditionValue(
-                "True",
-                Reason.MembersReady,
-                $"{ready} of {voters} members serve; what else is wanted waits while spec.paused is set"
-            );
+            : new("True", Reason.Paused, $"{count}; {plan.Halt?.Message ?? "spec.paused is set"}");
     }
 
-    /// <summary>Whoever has deleted a StoreCluster and applied it again wants to hear that nothing is lost.</summary>
+    static ConditionValue? Membership(Diagnosis diagnosis, Plan plan)
+    {
+        var (count, ongoing) = (Count(diagnosis), Ongoing(diagnosis));
+        if (diagnosis.Operation is { } operation && plan.Step is not (Step.FinishOperation or Step.FinishRemoval))
+            return operation.Kind == Operations.Remove
+                ? Not(Reason.RemovingMember, $"{count}; removing {operation.Member}")
+                : Not(ongoing ?? Reason.AddingMember, $"{count}; adding {operation.Member}");
+        if (FirstUnready(diagnosis) is { } unready)
+            return Not(ongoing ?? Reason.MemberNotReady, $"{count}; {unready}");
+        return diagnosis.HealthyVoters.Count() != diagnosis.View.Spec.Replicas
+            ? Not(ongoing ?? Reason.Scaling, count)
+            : null;
+    }
+
+    static ConditionValue Templates(Diagnosis diagnosis, Plan plan)
+    {
+        var view = diagnosis.View;
+        if (StorageCondition.Judge(diagnosis) is { Status: "False" } storage)
+            return storage;
+        // Status is written before the step is executed.
+        if (plan.Step is Step.Apply { Object: V1StatefulSet set })
+            return Not(Ongoing(diagnosis) ?? Reason.Updating, $"updating StatefulSet {set.Metadata.Name}");
+        // A deployment must not wait for days until an update is allowed. UpdatePending reports it.
+        if (plan.Blocked.FirstOrDefault(IsDeferred) is { } deferred)
+            return new("True", deferred.Reason, $"{Count(diagnosis)}; {deferred.Message}");
+        if (VolumeRules.OfFormerClass(diagnosis).FirstOrDefault() is { } former)
+            return Not(
+                Reason.Replacing,
+                $"{former.Name} will be replaced: its PVC is not of StorageClass {view.Spec.Storage.StorageClassName}"
+            );
+        if (diagnosis.Members.FirstOrDefault(member => member.Outdated) is { } outdated)
+            return Not(Reason.Updating, $"pod {outdated.Name.Pod} still runs the previous template");
+        if (AuthReadyCondition.Missing(diagnosis) is { } auth)
+            return auth with { Status = "False" };
+        return Rollback.IsInForce(view)
+            ? Not(Reason.RolledBack, $"{view.Status.Update!.Message}; rolled back until the spec changes")
+            : new("True", Reason.MembersReady, Count(diagnosis) + Colocation(diagnosis));
+    }
+
+    static bool IsDeferred(BlockedStatus blocked) =>
+        blocked.Reason is Reason.OutsideUpdateWindow or Reason.RolloutThrottled;
+
+    static string Count(Diagnosis diagnosis) =>
+        $"{diagnosis.HealthyVoters.Count()} of {diagnosis.View.Spec.Replicas} members are ready";
+
+    /// <summary>Preferred spreading gives way when there are too few nodes. That is no fault, but it is a risk.</summary>
+    static string Colocation(Diagnosis diagnosis) =>
+        diagnosis
+            .Members.GroupBy(member => member.Pod?.Spec?.NodeName)
+            .FirstOrDefault(node => node.Key is { Length: > 0 } && node.Count() > 1)
+            is { } shared
+            ? $"; {string.Join(", ", shared.Select(member => member.Name))} share node {shared.Key}"
+            : "";
+
+    /// <summary>Confirms to a user who deleted and reapplied the StoreCluster that the data is reused.</summary>
     static string? Kept(Diagnosis diagnosis)
     {
-        var made = diagnosis.View.Cluster.Metadata.CreationTimestamp;
+        var created = diagnosis.View.Cluster.Metadata.CreationTimestamp;
         var claims = diagnosis
             .Members.Select(member => member.Claim)
-            .Where(claim => claim?.Metadata.CreationTimestamp < made)
+            .Where(claim => claim?.Metadata.CreationTimestamp < created)
             .Select(claim => claim!.Metadata.Name)
             .ToList();
-        return claims.Count == 0 ? null : $"it goes on with the data on {string.Join(", ", claims)}";
+        return claims.Count == 0 ? null : $"reusing the data on {string.Join(", ", claims)}";
     }
 
-    static string? First(Diagnosis diagnosis) =>
+    static string? FirstUnready(Diagnosis diagnosis) =>
         diagnosis
             .Members.Where(member => !member.Ready && member.Health.State != MemberState.Leaving)
             .Select(member => member.Health.Message)

@@ -11,144 +11,103 @@ public static class StatusReport
     {
         var view = diagnosis.View;
         var generation = view.Cluster.Metadata.Generation;
-        var before = view.Status.Conditions;
-        V1Condition Condition(string type, ConditionValue value) =>
-            Conditions.Set(before, type, value, generation, view.ObservedAt);
-        V1Condition Serving(string type, ConditionValue value) =>
-            Condition(type, SuspendedCondition.Over(diagnosis, value));
-        var (ready, stalled) = (
-            ReadyCondition.Judge(diagnosis, plan),
-            StalledCondition.Judge(diagnosis, error ?? RefusedStep.Stalling(view, plan))
-        );
-        // What was latched (token, id, time, numbers, operation) is carried over, and so is who was removed.
-        // All else is said anew.
-        var status = view.Status with
+        var ready = ReadyCondition.Judge(diagnosis, plan);
+        var progress = Progress.OfCluster(diagnosis, plan, ready, error);
+        var version = view.Reports.Values.Select(report => report.Version).Min(VersionOrder.Instance);
+        V1Condition? Condition(string type, ConditionValue? value) =>
+            value is null
+                ? null
+                : Conditions.Set(view.Status.Conditions, type, value.Value, generation, view.ObservedAt);
+        // Printer columns show the first condition.
+        V1Condition?[] conditions =
+        [
+            progress,
+            Condition(ConditionTypes.Ready, ready),
+            Condition(ConditionTypes.Available, Available(diagnosis)),
+            Condition(ConditionTypes.Degraded, DegradedCondition.Judge(diagnosis)),
+            Condition(ConditionTypes.UpdatePending, UpdatePendingCondition.Judge(diagnosis, plan)),
+            Condition(ConditionTypes.StorageHealthy, StorageCondition.Judge(diagnosis)),
+            Condition(ConditionTypes.CertificatesReady, CertificatesReadyCondition.Judge(diagnosis)),
+            Condition(ConditionTypes.AuthReady, AuthReadyCondition.Judge(diagnosis)),
+            Condition(ConditionTypes.BackupReady, BackupReadyCondition.Judge(diagnosis)),
+        ];
+        // The journal, the cluster's identity and removed members are carried over; the rest is recomputed.
+        return view.Status with
         {
             ObservedGeneration = generation,
-            Phase = Phase(diagnosis),
+            Phase = Phase(diagnosis, ready, progress),
             Operator = view.Operator,
             Successor = null,
             Replicas = diagnosis.Members.Count(member => member.Set is not null),
             Selector = $"{Labels.Cluster}={view.Name}",
             ReadyReplicas = diagnosis.HealthyVoters.Count(),
             Voters = diagnosis.View.Membership is null ? view.Status.Voters : diagnosis.Voters.Count(),
-            Learners = diagnosis.View.Membership is null
-                ? view.Status.Learners
-                : diagnosis.Members.Count(member => member.Learner),
             Term =
                 view.Reports.Count == 0
                     ? view.Status.Term
                     : Told.Middle(view.Reports.Values.Select(report => (long)report.Term)),
             Leader = diagnosis.Leader?.Name.ToString(),
-            Version = view.Reports.Values.Select(report => report.Version).Min(VersionOrder.Instance),
+            Version = version,
             RestartedAt = RestartRules.Completed(diagnosis) ?? view.Status.RestartedAt,
             Endpoints = Connection.Endpoints(view),
             ClientSecretName = Connection.SecretName(view),
-            Members = [.. diagnosis.Members.Take(Membership.MembersMost).Select(member => Member(view, member))],
+            Members =
+            [
+                .. diagnosis.Members.Take(Membership.MembersMost).Select(member => Member(view, member, version)),
+            ],
             Tls = CertificateReport.Build(diagnosis),
             Backup = BackupReport.Build(diagnosis),
-            Etcd = EtcdCopiedCondition.Numbers(view),
+            Etcd = EtcdCopyReport.Numbers(view),
             Update = Rollback.Remember(diagnosis, plan),
             DefaultImage = view.Formed ? view.TakenDefaultImage : null,
-            Survivors = QuorumLostCondition.Survivors(diagnosis),
+            Survivors = QuorumLoss.Survivors(diagnosis),
             KeptVolumes = KeptVolumes.List(diagnosis),
             AcceptedRevision = AcceptedSpec.Revision(diagnosis),
             Blocked = plan.Blocked.Count == 0 ? null : [.. plan.Blocked.Select(Bounded)],
-            Conditions =
-            [
-                Serving(ConditionTypes.Ready, ready),
-                Serving(ConditionTypes.Available, AvailableCondition.Judge(diagnosis)),
-                Condition(ConditionTypes.Progressing, ProgressingCondition.Judge(diagnosis, plan)),
-                Serving(ConditionTypes.Degraded, DegradedCondition.Judge(diagnosis)),
-                Serving(ConditionTypes.QuorumHealthy, QuorumHealthyCondition.Judge(diagnosis)),
-                Serving(ConditionTypes.AllMembersReady, AllMembersReadyCondition.Judge(diagnosis)),
-                Condition(ConditionTypes.IdentityConsistent, IdentityConsistentCondition.Judge(diagnosis)),
-                Condition(ConditionTypes.TopologySatisfied, TopologySatisfiedCondition.Judge(diagnosis)),
-                Condition(ConditionTypes.Stalled, stalled),
-                .. ReconcilingCondition.Judge(diagnosis, ready, stalled) is { } reconciling
-                    ? [Condition(ConditionTypes.Reconciling, reconciling)]
-                    : Array.Empty<V1Condition>(),
-                Condition(ConditionTypes.MembersUpdated, MembersUpdatedCondition.Judge(diagnosis)),
-                Condition(ConditionTypes.StorageHealthy, StorageCondition.Judge(diagnosis)),
-                Condition(ConditionTypes.AuthReady, AuthReadyCondition.Judge(diagnosis)),
-                .. QuorumLostCondition.Judge(diagnosis) is { } quorum
-                    ? [Condition(ConditionTypes.QuorumLost, quorum)]
-                    : Array.Empty<V1Condition>(),
-                .. CertificatesReadyCondition.Judge(diagnosis) is { } certificates
-                    ? [Condition(ConditionTypes.CertificatesReady, certificates)]
-                    : Array.Empty<V1Condition>(),
-                .. BackupReadyCondition.Judge(diagnosis) is { } backups
-                    ? [Condition(ConditionTypes.BackupReady, backups)]
-                    : Array.Empty<V1Condition>(),
-                .. RestoredCondition.Judge(diagnosis) is { } restored
-                    ? [Condition(ConditionTypes.Restored, restored)]
-                    : Array.Empty<V1Condition>(),
-                .. EtcdCopiedCondition.Judge(diagnosis) is { } copied
-                    ? [Condition(ConditionTypes.EtcdCopied, copied)]
-                    : Array.Empty<V1Condition>(),
-                Condition(ConditionTypes.Suspended, SuspendedCondition.Judge(diagnosis)),
-                Condition(ConditionTypes.Paused, PausedCondition.Judge(diagnosis, plan)),
-            ],
+            Conditions = [.. conditions.OfType<V1Condition>()],
         };
-        return MemberNumbers.Add(status, diagnosis);
     }
 
     static BlockedStatus Bounded(BlockedStatus blocked) => blocked with { Message = BoundedText.Of(blocked.Message!) };
 
-    static string Phase(Diagnosis diagnosis)
-    {
-        if (diagnosis.View.Cluster.Metadata.DeletionTimestamp is not null)
-            return "Deleting";
-        if (diagnosis.InvalidSpec is not null)
-            return "Invalid";
-        if (diagnosis.View.Spec.Paused)
-            return "Paused";
-        if (diagnosis.View.Spec.Suspend)
-            return "Suspended";
-        if (!diagnosis.View.Formed && diagnosis.View.Status.Restoration is not null)
-            return "Restoring";
-        if (diagnosis.View is { Formed: false, Status.ClusterToken: not null, Spec.Bootstrap.Etcd: not null })
-            return "Following";
-        if (!diagnosis.View.Formed)
-            return diagnosis.View.Status.ClusterToken is null ? "Pending" : "Bootstrapping";
-        if (diagnosis.View.Membership is null)
-            return "Unavailable";
-        if (diagnosis.Operation is not null)
-            return "Scaling";
-        if (diagnosis.Members.Any(member => member.Outdated))
-            return "Updating";
-        if (diagnosis.Members.Any(member => !member.Ready))
-            return "Degraded";
-        if (Rollback.IsInForce(diagnosis.View))
-            return "RolledBack";
-        if (diagnosis.HealthyVoters.Count() != diagnosis.View.Spec.Replicas)
-            return "Scaling";
-        return StorageCondition.Judge(diagnosis).Reason == Reason.NoSpace ? "Full" : "Running";
-    }
+    static ConditionValue Available(Diagnosis diagnosis) =>
+        diagnosis.View is { Spec.Suspend: true, Membership: null }
+            ? new("False", Reason.Suspended, "spec.suspend is set")
+            : AvailableCondition.Judge(diagnosis);
 
-    static MemberStatus Member(ClusterView view, MemberHealth member) =>
+    static string Phase(Diagnosis diagnosis, ConditionValue ready, V1Condition? progress) =>
+        ready.Reason switch
+        {
+            Reason.InvalidSpec => "Invalid",
+            Reason.NoSpace => "Full",
+            Reason.Deleting or Reason.RolledBack => ready.Reason.ToString(),
+            _ when diagnosis.View.Spec.Paused => "Paused",
+            Reason.QuorumLost or Reason.NoQuorum => "Unavailable",
+            _ when progress?.Type == ConditionTypes.Stalled => "Stalled",
+            Reason.Suspending or Reason.Suspended or Reason.Resuming => ready.Reason.ToString(),
+            Reason.Bootstrapping or Reason.Restoring or Reason.Updating => ready.Reason.ToString(),
+            _ when !diagnosis.View.Formed => diagnosis.View.EtcdCopy is null ? "Pending" : "Following",
+            _ when diagnosis.View.Membership is null => "Unavailable",
+            Reason.Scaling or Reason.AddingMember or Reason.RemovingMember or Reason.Replacing => "Scaling",
+            _ when diagnosis.Members.Any(member => !member.Ready) => "Degraded",
+            _ => "Running",
+        };
+
+    /// <summary>Fields that have their usual value are omitted, to keep kubectl describe short.</summary>
+    static MemberStatus Member(ClusterView view, MemberHealth member, string? clusterVersion) =>
         new()
         {
             Name = member.Name.ToString(),
-            MemberId = (member.Listed?.Id ?? member.Report?.MemberId)?.ToString("x"),
-            Role =
-                member.Listed is null ? null
-                : member.Learner ? "Learner"
-                : "Voter",
+            Role = member.Learner ? "Learner" : null,
             State = member.Health.State.ToString(),
-            Pod = member.Pod?.Metadata.Name,
             Node = member.Pod?.Spec?.NodeName,
-            Zone = TopologySatisfiedCondition.ZoneOf(view.Spec, member.Pod),
-            Claim = member.Claim?.Metadata.Name,
+            ClaimMissing = member.Claim is null ? true : null,
             ExternalAddress = view.Spec.Services.Members is null
                 ? null
                 : MemberService.Seen(view, member.Name) ?? MemberService.AddressOf(view.Cluster, member.Name),
-            Restarts = member
-                .Pod?.Status?.ContainerStatuses?.FirstOrDefault(container => container.Name == "store")
-                ?.RestartCount,
-            Version = member.Report?.Version,
+            Version = member.Report?.Version == clusterVersion ? null : member.Report?.Version,
             Reason = member.Ready ? null : member.Health.Reason,
-            Message = member.Health.Message.Length > 0 ? member.Health.Message : null,
+            Message = member.Ready ? null : member.Health.Message,
         };
 }
 

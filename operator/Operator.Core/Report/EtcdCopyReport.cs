@@ -1,58 +1,37 @@
 namespace Operator.Core;
 
-/// <summary>With spec.bootstrap.etcd: True while the copy keeps up with etcd, and once the cluster has taken its place.
-/// Null without it.</summary>
-static class EtcdCopiedCondition
+/// <summary>The progress of a migration from spec.bootstrap.etcd.</summary>
+static class EtcdCopyReport
 {
     /// <summary>More than this is no longer keeping up.</summary>
     const int LagSecondsMost = 30;
 
     static readonly TimeSpan Refresh = TimeSpan.FromSeconds(30);
 
-    public static ConditionValue? Judge(Diagnosis diagnosis)
+    /// <summary>The Ready condition before the cluster has bootstrapped; null until the copy reports.</summary>
+    public static ConditionValue? Judge(ClusterView view)
     {
-        var view = diagnosis.View;
-        if (view.Spec.Bootstrap?.Etcd is not { } etcd || view.Status.Restoration is not null)
+        if (view is not { Spec.Bootstrap.Etcd: { } etcd, Status.Restoration: null, EtcdCopy: { } copy })
             return null;
-        if (view.Formed)
-            return new ConditionValue(
-                "True",
-                Reason.SwitchedOver,
-                "the cluster has taken etcd's place; give clients its endpoints, and take spec.bootstrap away"
-                    + " when you like"
-            );
-        if (diagnosis.InvalidSpec is { } invalid)
-            return new ConditionValue("Unknown", Reason.InvalidSpec, invalid);
-        return view.EtcdCopy switch
+        return copy switch
         {
-            null => new ConditionValue(
-                "False",
-                Reason.Bootstrapping,
-                diagnosis.Members.Select(member => member.Health.Message).FirstOrDefault(text => text.Length > 0)
-                    ?? "the first member is about to start"
-            ),
-            { Reason: { } reason } copy => Failure(reason, copy.Message, etcd),
-            { Stage: EtcdCopy.SwitchingOver } => new ConditionValue(
-                "True",
-                Reason.SwitchingOver,
-                "etcd takes no more writes, and the rest is copied"
-            ),
-            { Stage: EtcdCopy.Copying } copy => new ConditionValue(
+            { Reason: { } reason } => Failure(reason, copy.Message, etcd),
+            { Stage: EtcdCopy.Copying } => new(
                 "False",
                 Reason.CopyingEtcd,
-                copy.Message is { Length: > 0 } why ? why : "etcd is being copied"
+                copy.Message is { Length: > 0 } why ? why : "copying etcd"
             ),
-            { LagSeconds: <= LagSecondsMost } => new ConditionValue(
+            _ when etcd.SwitchOver || copy.Stage == EtcdCopy.SwitchingOver => new(
+                "False",
+                Reason.SwitchingOver,
+                "stopping writes to etcd and copying the remaining changes"
+            ),
+            { LagSeconds: <= LagSecondsMost } => new(
                 "True",
                 Reason.FollowingEtcd,
-                "the copy keeps up with etcd, and serves nobody; spec.bootstrap.etcd.switchOver: true has it"
-                    + " take etcd's place"
+                "the copy keeps up with etcd and serves no clients; set spec.bootstrap.etcd.switchOver to replace etcd"
             ),
-            _ => new ConditionValue(
-                "False",
-                Reason.EtcdCopyBehind,
-                $"the copy is more than {LagSecondsMost} seconds behind etcd"
-            ),
+            _ => new("False", Reason.EtcdCopyBehind, $"the copy is more than {LagSecondsMost} seconds behind etcd"),
         };
     }
 

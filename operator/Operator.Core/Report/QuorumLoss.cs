@@ -1,10 +1,10 @@
 namespace Operator.Core;
 
-/// <summary>True while members are lost and those that answer are no quorum. Null otherwise: a quorum that is only slow
-/// is QuorumHealthy's matter.</summary>
-static class QuorumLostCondition
+/// <summary>Reports lost members when those that remain are not a quorum.</summary>
+static class QuorumLoss
 {
-    public static ConditionValue? Judge(Diagnosis diagnosis)
+    /// <summary>Null while the quorum can return without any lost member.</summary>
+    public static string? Describe(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (!view.Formed || view.Membership is not null)
@@ -22,12 +22,8 @@ static class QuorumLostCondition
             ? $"To go on with what {first.Name} has (status.survivors), and lose what only the others had, run"
                 + $" {Repair(view)} | kubectl create -f - (its status says how to confirm it)"
             : "No member answers";
-        return new ConditionValue(
-            "True",
-            Reason.QuorumLost,
-            $"{lost.Count} of {voters} members are lost, and nothing can be read or written:"
-                + $" {string.Join("; ", lost.Select(Words))}.{MayComeBack(lost)} {best}"
-        );
+        return $"{lost.Count} of {voters} members are lost, and nothing can be read or written:"
+            + $" {string.Join("; ", lost.Select(Words))}.{MayComeBack(lost)} {best}";
     }
 
     /// <summary>As a command that needs no plugin.</summary>

@@ -1,25 +1,9 @@
 namespace Operator.Core;
 
-/// <summary>True while the operator is changing something, False when it wants nothing or may not; the message says
-/// which.</summary>
-static class ProgressingCondition
+/// <summary>Describes a step in status messages.</summary>
+static class StepText
 {
-    public static ConditionValue Judge(Diagnosis diagnosis, Plan plan)
-    {
-        if (plan.Step is not null)
-            return new ConditionValue("True", Reason.Updating, $"{plan.Rule}: {Words(plan.Step)}");
-        if (plan.Blocked is [var first, ..])
-        {
-            var waiting =
-                diagnosis.Operation is not null
-                && diagnosis.Members.All(member => member.Health.State != MemberState.Failed);
-            return new ConditionValue(waiting ? "True" : "False", first.Reason, $"{first.Rule}: {first.Message}");
-        }
-
-        return new ConditionValue("False", Reason.Steady, "there is nothing to do");
-    }
-
-    static string Words(Step step) =>
+    public static string Of(Step step) =>
         step switch
         {
             Step.Apply apply => $"applying {apply.Object.Kind} {apply.Object.Metadata.Name}",

@@ -1,0 +1,88 @@
+using k8s.Models;
+
+namespace Operator.Core;
+
+/// <summary>The Reconciling and Stalled conditions of kstatus, which Helm and Flux wait on. At most one is present, and
+/// neither once the spec is reached.</summary>
+/// <remarks>Stalled fails a deployment at once, so a cause must outlast its <see cref="GracePeriod"/> first. The clock
+/// is the lastTransitionTime of Reconciling, which restarts with each new reason or generation.</remarks>
+static class Progress
+{
+    /// <summary>How long a cause may last before it stalls; null if it never does.</summary>
+    internal static TimeSpan? GracePeriod(Reason reason) =>
+        reason switch
+        {
+            // Waiting does not help, or spec.update.memberTimeoutSeconds has already passed.
+            Reason.InvalidSpec or Reason.InvalidSchedule or Reason.AwaitingConfirmation => TimeSpan.Zero,
+            Reason.UpdateFailed or Reason.RolledBack => TimeSpan.Zero,
+            // CSI drivers report errors that succeed on retry.
+            Reason.MountFailed or Reason.ProvisioningFailed => TimeSpan.FromMinutes(1),
+            // An autoscaler may be adding a node.
+            Reason.Unschedulable or Reason.VolumePending => TimeSpan.FromMinutes(2),
+            // These are normal for a while, and nothing reports when they will never end.
+            Reason.AddressPending or Reason.CertificatePending or Reason.PodMissing => TimeSpan.FromMinutes(5),
+            Reason.ReadinessFailed or Reason.Unreachable or Reason.NoQuorum => TimeSpan.FromMinutes(5),
+            Reason.QuorumAtRisk or Reason.MembersDisagree => TimeSpan.FromMinutes(5),
+            _ => reason.Class == ReasonClass.NeedsAction ? TimeSpan.FromSeconds(30) : null,
+        };
+
+    /// <param name="error">Why the last step failed; null if it succeeded.</param>
+    public static V1Condition? OfCluster(Diagnosis diagnosis, Plan plan, ConditionValue ready, string? error)
+    {
+        var view = diagnosis.View;
+        var (before, generation) = (view.Status.Conditions, view.Cluster.Metadata.Generation);
+        var causes = Causes(diagnosis, plan, ready, error).ToList();
+        if (causes.Count == 0)
+            return null;
+        var cause = causes.MinBy(cause => Urgency(cause.Reason));
+        // The rules below a step were not evaluated, so the cause that one of them reported may still be there.
+        return
+            plan.Step is not null
+            && Current(before, generation) is { } current
+            && Urgency(Reasons.Of(current)) < Urgency(cause.Reason)
+            ? current
+            : Of(before, cause, generation, view.ObservedAt);
+    }
+
+    public static V1Condition Of(
+        IReadOnlyList<V1Condition>? before,
+        ConditionValue cause,
+        long? generation,
+        DateTime now
+    )
+    {
+        var same = Current(before, generation) is { } current && Reasons.Of(current) == cause.Reason ? current : null;
+        var isStalled =
+            same?.Type == ConditionTypes.Stalled
+            || now - (same?.LastTransitionTime ?? now) >= GracePeriod(cause.Reason);
+        var type = isStalled ? ConditionTypes.Stalled : ConditionTypes.Reconciling;
+        return Conditions.Set(same is null ? null : before, type, cause with { Status = "True" }, generation, now);
+    }
+
+    static V1Condition? Current(IReadOnlyList<V1Condition>? conditions, long? generation) =>
+        conditions?.FirstOrDefault(condition =>
+            condition.Type is ConditionTypes.Reconciling or ConditionTypes.Stalled
+            && condition.ObservedGeneration == generation
+        );
+
+    static TimeSpan Urgency(Reason reason) => GracePeriod(reason) ?? TimeSpan.MaxValue;
+
+    /// <summary>Everything between the cluster and its spec. Among equally urgent causes the first wins.</summary>
+    static IEnumerable<ConditionValue> Causes(Diagnosis diagnosis, Plan plan, ConditionValue ready, string? error)
+    {
+        if (ready.Status != "True")
+            yield return ready;
+        if (error is not null)
+            yield return new("True", Reason.ObjectRejected, error);
+        foreach (var blocked in plan.Blocked.Where(blocked => blocked.Reason.Class != ReasonClass.Waiting))
+            yield return new("True", blocked.Reason, blocked.Message!);
+        // A learner fails its readiness probe for as long as it takes to copy the data.
+        var unready = diagnosis.Members.Where(member =>
+            member is not ({ Ready: true } or { Learner: true, Health.Reason: Reason.ReadinessFailed })
+        );
+        foreach (var member in ready.Status == "True" ? [] : unready)
+            yield return new("True", member.Health.Reason, member.Health.Message);
+        if (plan.Step is { } step)
+            yield return new("True", Reason.Applying, StepText.Of(step));
+    }
+}

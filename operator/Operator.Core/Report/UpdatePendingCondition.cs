@@ -1,0 +1,15 @@
+namespace Operator.Core;
+
+/// <summary>Present while pods run an outdated template, also when Ready is True because the update has to
+/// wait.</summary>
+static class UpdatePendingCondition
+{
+    public static ConditionValue? Judge(Diagnosis diagnosis, Plan plan)
+    {
+        var outdated = diagnosis.Members.Where(member => member.Outdated).Select(member => member.Name).ToList();
+        var reason = plan.Blocked.FirstOrDefault(blocked => blocked.Rule is RuleId.Roll or RuleId.Pause)?.Reason;
+        return outdated.Count == 0
+            ? null
+            : new("True", reason ?? Reason.Updating, $"members with an outdated pod: {string.Join(", ", outdated)}");
+    }
+}
