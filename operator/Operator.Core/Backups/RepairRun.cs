@@ -81,7 +81,7 @@ static class RepairRun
     /// nothing. What keeps them is not repeated here: the plugin makes a command from this message, and people paste
     /// it.</summary>
     static string MayReturn(StoreCluster cluster) =>
-        Reasons.Of(Conditions.Find(cluster.Status?.Conditions, ConditionTypes.Ready)) == Reason.QuorumLost
+        Reasons.Of(Conditions.Find(cluster.Status?.Conditions, ConditionTypes.Available)) == Reason.QuorumLost
         || cluster.Status?.Repair is { CompletedAt: null }
             ? ""
             : ". As far as the operator knows, enough of them are not lost: condition Ready of the StoreCluster says"

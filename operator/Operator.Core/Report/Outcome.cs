@@ -28,12 +28,12 @@ public static class Outcome
     )
     {
         var stalled = Conditions.Find(cluster?.Status?.Conditions, ConditionTypes.Stalled);
-        // Until the cluster has begun the new epoch, it may be stalled by the very fault that this restore repairs.
+        // A cluster that stalled before the restore began has the very fault that the restore is meant to repair.
         var (reason, message) = status.Phase switch
         {
             StoreRestoreStatus.AwaitingConfirmation => (Reason.AwaitingConfirmation, status.Message),
             StoreRestoreStatus.Restoring
-            or StoreRestoreStatus.Joining when stalled is not null && cluster!.Status!.Epoch == status.EpochAfter => (
+            or StoreRestoreStatus.Joining when stalled?.LastTransitionTime > status.StartedAt => (
                 Reasons.Of(stalled),
                 stalled.Message
             ),

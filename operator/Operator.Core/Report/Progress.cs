@@ -22,7 +22,7 @@ static class Progress
             // These are normal for a while, and nothing reports when they will never end.
             Reason.AddressPending or Reason.CertificatePending or Reason.PodMissing => TimeSpan.FromMinutes(5),
             Reason.ReadinessFailed or Reason.Unreachable or Reason.NoQuorum => TimeSpan.FromMinutes(5),
-            Reason.QuorumAtRisk or Reason.MembersDisagree => TimeSpan.FromMinutes(5),
+            Reason.QuorumAtRisk or Reason.MembersDisagree or Reason.Suspending => TimeSpan.FromMinutes(5),
             _ => reason.Class == ReasonClass.NeedsAction ? TimeSpan.FromSeconds(30) : null,
         };
 

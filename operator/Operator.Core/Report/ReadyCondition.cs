@@ -136,7 +136,7 @@ static class ReadyCondition
     static string Count(Diagnosis diagnosis) =>
         $"{diagnosis.HealthyVoters.Count()} of {diagnosis.View.Spec.Replicas} members are ready";
 
-    /// <summary>Preferred spreading gives way when there are too few nodes. That is no fault, but it is a risk.</summary>
+    /// <summary>Preferred spreading gives way when there are too few nodes. It is a risk, not a fault.</summary>
     static string Colocation(Diagnosis diagnosis) =>
         diagnosis
             .Members.GroupBy(member => member.Pod?.Spec?.NodeName)

@@ -73,7 +73,8 @@ public static class StatusReport
     static ConditionValue Available(Diagnosis diagnosis) =>
         diagnosis.View is { Spec.Suspend: true, Membership: null }
             ? new("False", Reason.Suspended, "spec.suspend is set")
-            : AvailableCondition.Judge(diagnosis);
+        : QuorumLoss.Describe(diagnosis) is { } lost ? new("False", Reason.QuorumLost, lost)
+        : AvailableCondition.Judge(diagnosis);
 
     static string Phase(Diagnosis diagnosis, ConditionValue ready, V1Condition? progress) =>
         ready.Reason switch

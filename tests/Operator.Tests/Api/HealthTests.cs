@@ -9,35 +9,89 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Argo CD and Flux wait for health: the one by our Lua file, the other by the rules of kstatus, or by our
-/// expressions.</summary>
+/// <summary>Helm and Flux judge an object by the rules of kstatus, and Argo CD by our Lua script.</summary>
 public sealed class HealthTests
 {
-    public static TheoryData<string, string, string> Phases =>
-        new()
-        {
-            { "nobody has looked", "Progressing", "InProgress" },
-            { "forming", "Progressing", "InProgress" },
-            { "serving", "Healthy", "Current" },
-            { "changed since", "Progressing", "InProgress" },
-            { "a member starts", "Progressing", "InProgress" },
-            { "a member fails", "Degraded", "InProgress" },
-            { "a mistake", "Degraded", "Failed" },
-            { "a step is refused", "Degraded", "Failed" },
-            { "members stop", "Suspended", "InProgress" },
-            { "suspended", "Suspended", "Current" },
-            { "waits for its window", "Healthy", "Current" },
-        };
+    static readonly (string Argo, string Kstatus) Done = ("Healthy", "Current");
+    static readonly (string Argo, string Kstatus) Waiting = ("Progressing", "InProgress");
+    static readonly (string Argo, string Kstatus) Failed = ("Degraded", "Failed");
+
+    /// <summary>Each state, with how it reads at first and after it has lasted for ten minutes.</summary>
+    static readonly Dictionary<
+        string,
+        (Func<ClusterView> View, (string, string) First, (string, string) Later)
+    > States = new()
+    {
+        ["bootstrapping"] = (() => Seed(new World().Named()).View(), Waiting, Waiting),
+        ["serving"] = (() => Three().View(), Done, Done),
+        ["scaling"] = (() => Three(spec => spec with { Replicas = 5 }).View(), Waiting, Waiting),
+        ["a member starts"] = (() => Three().Member(2, member => member.Starting()).View(), Waiting, Waiting),
+        ["an image cannot be pulled"] = (
+            () => Three().Member(2, member => member.WaitsWith("ErrImagePull", "not found")).View(),
+            Waiting,
+            Failed
+        ),
+        ["a pod is unschedulable"] = (() => Three().Member(2, Unschedulable).View(), Waiting, Failed),
+        ["no quorum"] = (() => Three().NoQuorum().View(), Waiting, Failed),
+        ["the quorum is lost"] = (() => Stopped(Three(), hasClaims: false).View(), Waiting, Failed),
+        ["an invalid spec"] = (() => Three(spec => spec with { Image = "a:1", Version = "2" }).View(), Failed, Failed),
+        ["suspending"] = (() => Three(spec => spec with { Suspend = true }).View(), Waiting, Failed),
+        ["suspended, with its budget"] = (() => Suspended(), Waiting, Failed),
+        ["suspended"] = (() => Suspended() with { Budgets = [] }, Done, Done),
+        ["paused"] = (() => Three(spec => spec with { Paused = true, Replicas = 5 }).View(), Done, Done),
+        ["created paused"] = (() => new World().Spec(spec => spec with { Paused = true }).View(), Done, Done),
+        ["updating"] = (() => Outdated(Three()).View(), Waiting, Waiting),
+        ["outside the update window"] = (() => Outdated(Three(Windowed)).View(), Done, Done),
+        ["throttled"] = (() => Throttled(), Done, Done),
+    };
+
+    public static TheoryData<string> StateNames => [.. States.Keys];
 
     [Theory]
-    [MemberData(nameof(Phases))]
-    public void Argo_CD_and_Flux_see_what_a_StoreCluster_waits_for(string phase, string argo, string flux)
+    [MemberData(nameof(StateNames))]
+    public void Each_state_of_a_StoreCluster_reads_correctly(string state)
     {
-        var cluster = (JsonObject)JsonNode.Parse(KubernetesJson.Serialize(Reported(phase)))!;
-        Assert.Equal(flux, Flux(cluster));
-        // Whoever waits for Ready expects members that serve.
-        Assert.Equal(phase == "suspended" ? "InProgress" : flux, Kstatus(cluster));
-        Assert.Equal(argo, Lua(cluster));
+        var view = States[state].View();
+        var first = Reported(view);
+        Assert.Equal(States[state].First, Read(first));
+        var later = Reported(view with { Cluster = first, ObservedAt = view.ObservedAt.AddMinutes(10) });
+        Assert.Equal(States[state].Later, Read(later));
+        later.Metadata.Generation++;
+        Assert.Equal(Waiting, Read(later));
+    }
+
+    [Fact]
+    public void Following_an_etcd_is_done_until_the_switch_over_is_requested()
+    {
+        using var simulation = new Simulation();
+        const string Etcd = "http://etcd:2379";
+        simulation.Store.Etcd.Running.Add(Etcd);
+        foreach (var (switchOver, reason) in new[] { (false, Reason.FollowingEtcd), (true, Reason.MembersReady) })
+        {
+            simulation.Apply("orders", Scenario.Following(Scenario.Spec(3), Etcd, switchOver));
+            simulation.RunUntil(
+                () => Kstatus(Json(simulation.Cluster("orders"))) != "InProgress",
+                TimeSpan.FromMinutes(5),
+                () => simulation.Describe("orders")
+            );
+            Assert.Equal((Done, reason), (Read(simulation.Cluster("orders")), simulation.ReasonOf("orders")));
+        }
+    }
+
+    [Theory]
+    [InlineData(typeof(StoreCluster))]
+    [InlineData(typeof(StoreBackup))]
+    [InlineData(typeof(StoreBackupSchedule))]
+    [InlineData(typeof(StoreRestore))]
+    public void An_object_that_the_operator_has_not_seen_is_in_progress(Type kind)
+    {
+        var schema = CrdBuilder.Build(kind)["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!;
+        var created = new JsonObject
+        {
+            ["metadata"] = new JsonObject { ["generation"] = 1L },
+            ["status"] = schema["properties"]!["status"]!["default"]?.DeepClone(),
+        };
+        Assert.Equal(Waiting, Read(created));
     }
 
     [Theory]
@@ -45,123 +99,156 @@ public sealed class HealthTests
     [InlineData(StoreBackupStatus.Running, "Progressing", "InProgress")]
     [InlineData(StoreBackupStatus.Succeeded, "Healthy", "Current")]
     [InlineData(StoreBackupStatus.Failed, "Degraded", "Failed")]
-    [InlineData(StoreRestoreStatus.AwaitingConfirmation, "Suspended", "InProgress")]
-    public void They_wait_until_a_backup_and_a_restore_have_ended(string phase, string argo, string flux)
+    public void Each_phase_of_a_StoreBackup_reads_correctly(string phase, string argo, string kstatus)
     {
         var backup = new StoreBackup
         {
-            Metadata = new V1ObjectMeta { Name = "now", Generation = 1 },
+            Metadata = new V1ObjectMeta { Generation = 1 },
             Spec = new StoreBackupSpec { ClusterRef = new() { Name = "orders" } },
-            Status = new StoreBackupStatus
-            {
-                Phase = phase,
-                Conditions = Outcome.Of(null, phase, "why", generation: 1, World.Now),
-            },
         };
-        var item = (JsonObject)JsonNode.Parse(KubernetesJson.Serialize(backup))!;
-        foreach (var kind in new[] { backup.Kind, StoreRestore.KindText })
-        {
-            item["kind"] = kind;
-            Assert.Equal((argo, flux), (Lua(item), Flux(item)));
-        }
+        var status = Outcome.Report(backup, new StoreBackupStatus { Phase = phase }, World.Now);
+        Assert.Equal((argo, kstatus), Read(backup with { Status = status }));
     }
 
     [Theory]
-    [InlineData("0 2 * * *", false, "Healthy", "Current")]
-    [InlineData("61 2 * * *", false, "Degraded", "Failed")]
-    [InlineData("0 2 * * *", true, "Suspended", "Current")]
-    public void A_schedule_that_names_no_time_is_not_healthy(string cron, bool suspend, string argo, string flux)
+    [InlineData(StoreRestoreStatus.Pending, null, "Progressing", "InProgress")]
+    [InlineData(StoreRestoreStatus.AwaitingConfirmation, null, "Suspended", "Failed")]
+    [InlineData(StoreRestoreStatus.TakingSafetyBackup, null, "Progressing", "InProgress")]
+    [InlineData(StoreRestoreStatus.Restoring, null, "Progressing", "InProgress")]
+    [InlineData(StoreRestoreStatus.Restoring, -1, "Progressing", "InProgress")]
+    [InlineData(StoreRestoreStatus.Restoring, 1, "Degraded", "Failed")]
+    [InlineData(StoreRestoreStatus.Joining, null, "Progressing", "InProgress")]
+    [InlineData(StoreRestoreStatus.Succeeded, null, "Healthy", "Current")]
+    [InlineData(StoreRestoreStatus.Failed, null, "Degraded", "Failed")]
+    public void Each_phase_of_a_StoreRestore_reads_correctly(
+        string phase,
+        int? minutesUntilClusterStalled,
+        string argo,
+        string kstatus
+    )
+    {
+        var restore = new StoreRestore
+        {
+            Metadata = new V1ObjectMeta { Generation = 1 },
+            Spec = new StoreRestoreSpec { ClusterRef = new() { Name = "orders" } },
+            Status = new StoreRestoreStatus { Phase = phase, StartedAt = World.Now },
+        };
+        var cluster = Three().Cluster();
+        if (minutesUntilClusterStalled is { } minutes)
+        {
+            var cause = new ConditionValue("True", Reason.RestoreFailed, "the key is wrong");
+            var stalled = Conditions.Set(null, ConditionTypes.Stalled, cause, 1, World.Now.AddMinutes(minutes));
+            cluster = cluster with { Status = cluster.Status! with { Conditions = [stalled] } };
+        }
+
+        foreach (var now in new[] { World.Now.AddMinutes(2), World.Now.AddMinutes(10) })
+            restore = restore with { Status = Outcome.Report(restore, restore.Status!, cluster, now) };
+        Assert.Equal((argo, kstatus), Read(restore));
+    }
+
+    [Theory]
+    [InlineData("0 2 * * *", false, true, "Current", "Current")]
+    [InlineData("0 2 * * *", true, true, "Current", "Current")]
+    [InlineData("61 2 * * *", false, true, "Failed", "Failed")]
+    [InlineData("0 2 * * *", false, false, "InProgress", "Failed")]
+    public void Each_state_of_a_schedule_reads_correctly(
+        string cron,
+        bool suspend,
+        bool hasCluster,
+        string first,
+        string later
+    )
     {
         var schedule = ScheduleStory.Nightly(cron);
         schedule.Metadata.Generation = 1;
         schedule = schedule with { Spec = schedule.Spec with { Suspend = suspend } };
-        var run = ScheduleRun.Decide(schedule, ScheduleStory.BackedUp, TimeZoneInfo.Utc, [], World.Now);
-        var item = (JsonObject)JsonNode.Parse(KubernetesJson.Serialize(schedule with { Status = run.Status }))!;
-        Assert.Equal((argo, flux), (Lua(item), Kstatus(item)));
+        var cluster = hasCluster ? ScheduleStory.BackedUp : null;
+        foreach (var (now, expected) in new[] { (World.Now, first), (World.Now.AddMinutes(1), later) })
+        {
+            schedule = schedule with
+            {
+                Status = ScheduleRun.Decide(schedule, cluster, TimeZoneInfo.Utc, [], now).Status,
+            };
+            Assert.Equal(new[] { Done, Waiting, Failed }.Single(health => health.Kstatus == expected), Read(schedule));
+        }
     }
 
-    static StoreCluster Reported(string phase)
-    {
-        var world = phase == "forming" ? new World().Named() : new World().Formed(3);
-        if (phase == "a mistake")
-            world.Spec(spec => spec with { Replicas = 4 });
-        if (phase is "members stop" or "suspended")
-            world.Spec(spec => spec with { Suspend = true });
-        if (phase == "suspended")
-        {
-            world.NoQuorum();
-            for (var number = 1; number <= 3; number++)
-                world.Member(number, member => (member.HasPod, member.Answers) = (false, false));
-        }
+    static World Three(Func<StoreClusterSpec, StoreClusterSpec>? change = null) =>
+        new World().Formed(3).Spec(change ?? (spec => spec));
 
-        if (phase == "a member starts")
-            world.Member(2, member => member.Starting());
-        if (phase == "a member fails")
-            world.Member(2, member => member.WaitsWith("ErrImagePull", "not found"));
-        if (phase == "waits for its window")
-        {
-            world.Member(2, member => member.PodImage = "localhost/store:old");
-            world.Spec(spec =>
-                spec with
-                {
-                    Update = new UpdateSpec
-                    {
-                        Windows = [new UpdateWindowSpec { Schedule = "0 2 * * 6", DurationSeconds = 60 }],
-                    },
-                }
+    static World Seed(World world) =>
+        world
+            .Operation(Operations.Form, 1)
+            .Member(1, member =>
+            {
+                member.Starting();
+                (member.IsListed, member.Ticket) = (false, TicketKind.Form);
+            });
+
+    static World Outdated(World world) => world.Member(2, member => member.PodImage = "localhost/store:old");
+
+    static World Stopped(World world, bool hasClaims)
+    {
+        for (var number = 1; number <= 3; number++)
+            world.Member(number, member =>
+                (member.HasPod, member.Answers, member.HasClaim) = (false, false, hasClaims)
             );
-        }
-
-        var cluster = world.Cluster();
-        if (phase == "nobody has looked")
-            // As the definition has it before anybody writes a status.
-            return cluster with { Status = new StoreClusterStatus { ObservedGeneration = -1 } };
-        var diagnosis = Diagnosis.Of(world.View());
-        var status = StatusReport.Build(
-            diagnosis,
-            Planner.Decide(diagnosis),
-            phase == "a step is refused" ? "Services: 403 Forbidden" : null
-        );
-        if (phase == "changed since")
-            cluster.Metadata.Generation++;
-        return cluster with { Status = status };
+        return world.NoQuorum();
     }
 
-    [Fact]
-    public void Before_the_operator_has_looked_nothing_is_healthy()
+    static ClusterView Suspended()
     {
-        var schema = CrdBuilder.Build(typeof(StoreCluster))["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!;
-        Assert.Equal(-1, (int)schema["properties"]!["status"]!["default"]!["observedGeneration"]!);
+        var view = Stopped(Three(spec => spec with { Suspend = true }), hasClaims: true).View();
+        foreach (var set in view.StatefulSets)
+            set.Spec.Replicas = 0;
+        return view;
     }
 
-    /// <summary>What kstatus makes of any custom resource.</summary>
+    static ClusterView Throttled() =>
+        Three().Status(status => status with { DefaultImage = World.Image }).View() with
+        {
+            DefaultImage = "localhost/store:next",
+            HasTurn = false,
+        };
+
+    static void Unschedulable(MemberBuilder member)
+    {
+        member.Starting();
+        member.Scheduled = new V1PodCondition { Type = "PodScheduled", Status = "False" };
+    }
+
+    static StoreClusterSpec Windowed(StoreClusterSpec spec) =>
+        spec with
+        {
+            Update = new UpdateSpec
+            {
+                Windows = [new UpdateWindowSpec { Schedule = "0 2 * * 6", DurationSeconds = 60 }],
+            },
+        };
+
+    static StoreCluster Reported(ClusterView view)
+    {
+        var diagnosis = Diagnosis.Of(view);
+        return view.Cluster with { Status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null) };
+    }
+
+    static JsonObject Json(object item) =>
+        (JsonObject)JsonNode.Parse(item is JsonNode node ? node.ToJsonString() : KubernetesJson.Serialize(item))!;
+
+    static (string Argo, string Kstatus) Read(object item) => (Lua(Json(item)), Kstatus(Json(item)));
+
+    /// <summary>The rules of sigs.k8s.io/cli-utils/pkg/kstatus for a custom resource.</summary>
     static string Kstatus(JsonObject item)
     {
+        if (item["status"]?["observedGeneration"] is { } seen && (long)seen != (long)item["metadata"]!["generation"]!)
+            return "InProgress";
         var conditions = (item["status"]?["conditions"] as JsonArray ?? []).ToDictionary(
             condition => (string)condition!["type"]!,
-            condition => (string)condition!["status"]!
+            condition => (string)condition!["status"]! == "True"
         );
-        bool Says(string type) => conditions.GetValueOrDefault(type) == "True";
-        if ((long?)item["status"]?["observedGeneration"] != (long)item["metadata"]!["generation"]!)
-            return "InProgress";
-        return Says("Reconciling") ? "InProgress"
-            : Says("Stalled") ? "Failed"
-            : conditions.ContainsKey("Ready") && !Says("Ready") ? "InProgress"
-            : "Current";
-    }
-
-    /// <summary>What Flux makes of a custom resource by the expressions in its Kustomization.</summary>
-    static string Flux(JsonObject item)
-    {
-        var status = (JsonObject)item["status"]!;
-        if (status["observedGeneration"] is { } observed && (long)observed != (long)item["metadata"]!["generation"]!)
-            return "InProgress";
-        var file = Repository.At("operator", "integrations", "flux-health.yaml");
-        var checks = (JsonArray)Yaml.Read<JsonObject>(File.ReadAllText(file))["healthCheckExprs"]!;
-        var check = checks.Single(one => (string)one!["kind"]! == (string)item["kind"]!)!;
-        bool Says(string health) => CelRules.Holds((string)check[health]!, ("status", status));
-        return Says("failed") ? "Failed"
-            : Says("current") ? "Current"
+        return conditions.GetValueOrDefault("Reconciling") ? "InProgress"
+            : conditions.GetValueOrDefault("Stalled") ? "Failed"
+            : conditions.GetValueOrDefault("Ready", true) ? "Current"
             : "InProgress";
     }
 

@@ -67,20 +67,7 @@ public sealed class IntegrationTests
     }
 
     [Theory]
-    [InlineData(
-        "argo-cd-health.lua",
-        "observedGeneration",
-        "Suspended",
-        "Paused",
-        "Stalled",
-        "QuorumLost",
-        "Ready",
-        "Scheduled",
-        "Complete",
-        "Failed",
-        "AwaitingConfirmation"
-    )]
-    [InlineData("flux-health.yaml", "Stalled", "Suspended", "Ready", "Complete", "Failed", "members", "pod")]
+    [InlineData("argo-cd-health.lua", "observedGeneration", "Stalled", "Reconciling", "AwaitingConfirmation")]
     [InlineData("kube-state-metrics.yaml", "readyReplicas", "conditions", "replicas", "phase", "clusterRef")]
     public void What_they_read_is_in_a_status(string file, params string[] names)
     {

@@ -71,12 +71,10 @@ public sealed class RestoreSourceTests
         var world = Wanting(Named).RestoreBackup(place == "there" ? Backup(status) : null);
         Assert.Null(world.Plan().Step);
         var report = StatusReport.Build(Diagnosis.Of(world.View()), world.Plan(), error: null);
-        foreach (var type in new[] { ConditionTypes.Ready, ConditionTypes.Restored })
-        {
-            var condition = report.Conditions!.Single(condition => condition.Type == type);
-            Assert.Equal(("False", reason), (condition.Status, condition.Reason));
-            Assert.Contains(words, condition.Message, StringComparison.Ordinal);
-        }
+
+        var condition = report.Conditions!.Single(condition => condition.Type == ConditionTypes.Ready);
+        Assert.Equal(("False", reason), (condition.Status, condition.Reason));
+        Assert.Contains(words, condition.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -148,8 +148,7 @@ public sealed class RestoreTests
             "store: s3://backups: the object x is damaged: its content was changed; the newest sound state"
                 + " before it is of 2026-11-23T04:00:00Z: restore it with --to-revision 80\n"
         );
-        Assert.Equal(("False", "RestoreFailed"), (Of(status, "Ready").Status, Of(status, "Ready").Reason));
-        var restored = Of(status, "Restored");
+        var restored = Of(status, "Ready");
         Assert.Equal(("False", "RestoreFailed"), (restored.Status, restored.Reason));
         Assert.Contains("restore it with --to-revision 80", restored.Message, StringComparison.Ordinal);
         Assert.Contains("delete this StoreCluster", restored.Message, StringComparison.Ordinal);
@@ -164,7 +163,7 @@ public sealed class RestoreTests
         );
         Assert.Contains(
             ": store: Secret s3, key access-key-id is empty",
-            Of(status, "Restored").Message,
+            Of(status, "Ready").Message,
             StringComparison.Ordinal
         );
     }
@@ -173,8 +172,8 @@ public sealed class RestoreTests
     public void While_it_restores_that_is_said_also_when_it_tries_again()
     {
         var running = new V1ContainerState { Running = new V1ContainerStateRunning() };
-        Assert.Equal("Restoring", Of(Report(running, before: null), "Restored").Reason);
-        Assert.Equal("RestoreFailed", Of(Report(running, "store: no"), "Restored").Reason);
+        Assert.Equal("Restoring", Of(Report(running, before: null), "Ready").Reason);
+        Assert.Equal("RestoreFailed", Of(Report(running, "store: no"), "Ready").Reason);
     }
 
     [Fact]
@@ -185,8 +184,8 @@ public sealed class RestoreTests
         simulation.Apply(Scenario.Cluster, Scenario.Restored(Scenario.Spec(3), "backups"));
         simulation.RunUntilSettled(Scenario.Cluster);
         var seed = simulation.Cluster(Scenario.Cluster).Status!.Members![0];
-        simulation.Delete("persistentvolumeclaims", seed.Claim!);
-        simulation.Delete("pods", seed.Pod!);
+        simulation.Delete("persistentvolumeclaims", $"data-{seed.Name}-0");
+        simulation.Delete("pods", $"{seed.Name}-0");
         simulation.RunUntil(
             () => !simulation.Has(seed.Name) && simulation.IsSettled(Scenario.Cluster),
             TimeSpan.FromMinutes(10),
@@ -245,7 +244,7 @@ public sealed class RestoreTests
                     new Plan(null, RuleId.Steady, []),
                     error: null
                 ),
-                "Restored"
+                "Ready"
             ).Status
         );
 

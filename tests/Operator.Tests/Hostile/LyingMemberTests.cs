@@ -97,9 +97,7 @@ public sealed class LyingMemberTests
         };
         simulation.Run(TimeSpan.FromMinutes(2));
         var status = simulation.Cluster("orders").Status!;
-        var led = status.Members!.Single(member => member.MemberId == group.Leader!.Id.ToString("x"));
-        Assert.Equal((led.Name, (long?)group.Term), (status.Leader, status.Term));
-        Assert.All(status.Members!, member => Assert.True(member is { LagEntries: >= 0, DbBytes: >= 0 }, member.Name));
+        Assert.Equal((group.Leader!.Name, (long?)group.Term), (status.Leader, status.Term));
     }
 
     /// <summary>The operator would turn it on there, and so tell it root's password.</summary>

@@ -28,7 +28,7 @@ public sealed class EtcdCopyTests
             () => simulation.Describe(Orders)
         );
         simulation.RunUntilSettled(Orders);
-        Assert.Equal("SwitchedOver", Copied(simulation).Reason);
+        Assert.True(simulation.Says(Orders, ConditionTypes.Available, "True"));
         // What it began with is of no more use.
         simulation.Apply(Orders, Scenario.Spec(1));
         simulation.RunUntilSettled(Orders);
@@ -73,7 +73,7 @@ public sealed class EtcdCopyTests
     [InlineData("Following", 2L, "True", "FollowingEtcd")]
     [InlineData("Following", 31L, "False", "EtcdCopyBehind")]
     [InlineData("Following", null, "False", "EtcdCopyBehind")]
-    [InlineData("SwitchingOver", 1L, "True", "SwitchingOver")]
+    [InlineData("SwitchingOver", 1L, "False", "SwitchingOver")]
     public void It_is_copied_while_it_keeps_up(string stage, long? lag, string status, string reason)
     {
         var copied = Judge(new EtcdCopy { Stage = stage, LagSeconds = lag });
@@ -115,7 +115,7 @@ public sealed class EtcdCopyTests
         );
         simulation.Apply(Orders, anew with { Bootstrap = anew.Bootstrap! with { IgnoreVolumesOf = [id] } });
         simulation.RunUntil(
-            () => simulation.Says(Orders, ConditionTypes.EtcdCopied, "True"),
+            () => simulation.ReasonOf(Orders) == Reason.FollowingEtcd,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Orders)
         );
@@ -166,9 +166,9 @@ public sealed class EtcdCopyTests
                 LagSeconds = 1,
             }
         );
-        var first = EtcdCopiedCondition.Numbers(view)!;
+        var first = EtcdCopyReport.Numbers(view)!;
         EtcdStatus? After(int seconds, long revision) =>
-            EtcdCopiedCondition.Numbers(
+            EtcdCopyReport.Numbers(
                 view with
                 {
                     Cluster = view.Cluster with { Status = view.Status with { Etcd = first } },
@@ -187,17 +187,14 @@ public sealed class EtcdCopyTests
         simulation.Store.Etcd.Running.Add(Etcd);
         simulation.Apply(Orders, Scenario.Following(Scenario.Spec(1), Etcd));
         simulation.RunUntil(
-            () => simulation.Says(Orders, ConditionTypes.EtcdCopied, "True"),
+            () => simulation.ReasonOf(Orders) == Reason.FollowingEtcd,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Orders)
         );
         return simulation;
     }
 
-    static V1Condition Copied(Simulation simulation) =>
-        simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == ConditionTypes.EtcdCopied);
-
-    static ConditionValue Judge(EtcdCopy said) => EtcdCopiedCondition.Judge(Diagnosis.Of(View(said)))!.Value;
+    static ConditionValue Judge(EtcdCopy said) => EtcdCopyReport.Judge(View(said))!.Value;
 
     static ClusterView View(EtcdCopy said) => Wanted().View() with { EtcdCopy = said };
 

@@ -304,7 +304,7 @@ public sealed class RestorationTests
             .View();
         Assert.Contains(
             "orders-4-0 cannot be scheduled",
-            RestoredCondition.Judge(Diagnosis.Of(view))!.Value.Message,
+            ReadyCondition.Judge(Diagnosis.Of(view), Planner.Decide(Diagnosis.Of(view))).Message,
             StringComparison.Ordinal
         );
     }

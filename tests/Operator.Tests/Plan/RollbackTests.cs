@@ -133,10 +133,10 @@ public sealed class RollbackTests
 
         var status = Report(world);
         Assert.Equal("RolledBack", status.Phase);
-        foreach (var type in new[] { "Ready", "MembersUpdated" })
+        foreach (var (type, value) in new[] { ("Ready", "False"), ("Stalled", "True") })
         {
             var condition = status.Conditions!.Single(condition => condition.Type == type);
-            Assert.Equal(("False", "RolledBack"), (condition.Status, condition.Reason));
+            Assert.Equal((value, "RolledBack"), (condition.Status, condition.Reason));
             Assert.Contains("orders-3 did not serve", condition.Message, StringComparison.Ordinal);
         }
 

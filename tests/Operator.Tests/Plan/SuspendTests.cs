@@ -47,7 +47,7 @@ public sealed class SuspendTests
     }
 
     [Fact]
-    public void Suspended_a_cluster_keeps_everything_but_its_pods_and_serves_what_it_had_when_it_is_resumed()
+    public void Suspended_a_cluster_keeps_all_but_its_pods_and_budget_and_serves_what_it_had_when_it_is_resumed()
     {
         using var simulation = new Simulation();
         simulation.Apply("orders", Scenario.Spec(3));
@@ -56,16 +56,16 @@ public sealed class SuspendTests
 
         simulation.Apply("orders", Scenario.Spec(3) with { Suspend = true });
         simulation.RunUntil(
-            () => Names("pods").Count == 0 && simulation.Says("orders", ConditionTypes.Suspended, "True"),
+            () => Names("pods").Count == 0 && simulation.ReasonOf("orders") == Reason.Suspended,
             TimeSpan.FromMinutes(5),
             () => simulation.Describe("orders")
         );
         Assert.Equal("Suspended", Status().Phase);
-        foreach (var type in new[] { "Ready", "Available", "Degraded", "QuorumHealthy" })
-            Assert.Equal(
-                ("False", "Suspended"),
-                Status().Conditions!.Where(one => one.Type == type).Select(one => (one.Status, one.Reason)).Single()
-            );
+        Assert.True(simulation.IsReconciled("orders"));
+        Assert.True(simulation.Says("orders", ConditionTypes.Ready, "True"));
+        Assert.True(simulation.Says("orders", ConditionTypes.Available, "False"));
+        Assert.Null(simulation.Condition("orders", ConditionTypes.Degraded));
+        Assert.Empty(Names("poddisruptionbudgets"));
         Assert.Equal(claims, Names("persistentvolumeclaims"));
         Assert.Equal(3, Names("statefulsets").Count);
         Assert.Equal(2, Names("services").Count);
@@ -73,6 +73,7 @@ public sealed class SuspendTests
         simulation.Apply("orders", Scenario.Spec(3));
         simulation.RunUntilSettled("orders");
         Assert.Equal(id, Status().ClusterId);
+        Assert.Single(Names("poddisruptionbudgets"));
         Assert.Equal(claims, Names("persistentvolumeclaims"));
 
         StoreClusterStatus Status() => simulation.Cluster("orders").Status!;

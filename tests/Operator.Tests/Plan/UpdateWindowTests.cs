@@ -28,7 +28,7 @@ public sealed class UpdateWindowTests
         var diagnosis = Diagnosis.Of(world.View());
         var status = StatusReport.Build(diagnosis, plan, error: null);
         Assert.Equal("True", status.Conditions!.Single(one => one.Type == "Ready").Status);
-        Assert.Equal("False", status.Conditions!.Single(one => one.Type == "MembersUpdated").Status);
+        Assert.Equal("OutsideUpdateWindow", status.Conditions!.Single(one => one.Type == "UpdatePending").Reason);
     }
 
     [Fact]

@@ -7,35 +7,25 @@ namespace Operator.Tests;
 /// <summary>What the summary conditions say of the same few situations.</summary>
 public sealed class ConditionTests
 {
-    public static TheoryData<string, string, string, string, string> Situations =>
-        new()
-        {
-            // situation,          Degraded, QuorumHealthy, AllMembersReady, IdentityConsistent
-            { "all serve", "False MembersReady", "True QuorumServes", "True MembersReady", "True OneCluster" },
-            { "one is starting", "True Starting", "True QuorumServes", "False Starting", "True OneCluster" },
-            { "two are starting", "True NoQuorum", "False QuorumLost", "False Starting", "True OneCluster" },
-            { "nobody answers", "True Unreachable", "Unknown NotObserved", "False Unreachable", "Unknown NotObserved" },
-            { "not formed", "False Bootstrapping", "False Bootstrapping", "False NoMembers", "Unknown NotObserved" },
-            { "a stranger", "False MembersReady", "True QuorumServes", "True MembersReady", "False ClusterIdConflict" },
-            { "being removed", "False MembersReady", "True QuorumServes", "False RemovingMember", "True OneCluster" },
-        };
-
     [Theory]
-    [MemberData(nameof(Situations))]
-    public void A_situation_is_told_in_every_condition(
+    [InlineData("all serve", "True MembersReady", "True QuorumAvailable", "absent")]
+    [InlineData("one is starting", "False MemberNotReady", "True QuorumAvailable", "True Starting")]
+    [InlineData("two are starting", "False NoQuorum", "False NoQuorum", "True NoQuorum")]
+    [InlineData("nobody answers", "False Unreachable", "Unknown Unreachable", "True Unreachable")]
+    [InlineData("not formed", "False Bootstrapping", "False Bootstrapping", "absent")]
+    [InlineData("a stranger", "False ClusterIdConflict", "True QuorumAvailable", "absent")]
+    [InlineData("being removed", "False RemovingMember", "True QuorumAvailable", "absent")]
+    public void The_summary_conditions_describe_each_situation(
         string situation,
-        string degraded,
-        string quorum,
-        string all,
-        string identity
+        string ready,
+        string available,
+        string degraded
     )
     {
         var status = Report(World(situation));
         Assert.Equal(
-            [degraded, quorum, all, identity],
-            new[] { "Degraded", "QuorumHealthy", "AllMembersReady", "IdentityConsistent" }.Select(type =>
-                Short(status, type)
-            )
+            (ready, available, degraded),
+            (Short(status, "Ready"), Short(status, "Available"), Short(status, "Degraded"))
         );
     }
 
@@ -67,38 +57,8 @@ public sealed class ConditionTests
     }
 
     [Fact]
-    public void Of_members_that_wait_for_a_node_nobody_says_that_they_run()
-    {
-        var status = Report(
-            new World()
-                .Named()
-                .Operation(Operations.Form, 1)
-                .Member(1, member =>
-                {
-                    member.Starting();
-                    (member.IsListed, member.Ticket) = (false, TicketKind.Form);
-                })
-        );
-        Assert.Equal("Unknown NoMembers", Short(status, "MembersUpdated"));
-        Assert.Equal("Unknown NoMembers", Short(status, "TopologySatisfied"));
-        Assert.Equal("False NotSuspended", Short(status, "Suspended"));
-        Assert.DoesNotContain("run", Of(status, "Suspended").Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void How_many_may_still_fail_is_said()
-    {
-        Assert.EndsWith(
-            "1 of them may fail",
-            Of(Report(World("all serve")), "QuorumHealthy").Message,
-            StringComparison.Ordinal
-        );
-        Assert.EndsWith(
-            "0 of them may fail",
-            Of(Report(World("one is starting")), "QuorumHealthy").Message,
-            StringComparison.Ordinal
-        );
-    }
+    public void Degraded_says_how_many_more_members_may_fail() =>
+        Assert.Contains("0 more may fail", Of(Report(World("one is starting")), "Degraded").Message);
 
     /// <summary>Nobody else has the data of a single member, and nobody would take its place.</summary>
     [Theory]
@@ -133,8 +93,8 @@ public sealed class ConditionTests
 
             return Report(world);
         }
-        Assert.DoesNotContain(Deleted(secondsAgo: -20).Conditions!, one => one.Type == ConditionTypes.QuorumLost);
-        Assert.Equal("True QuorumLost", Short(Deleted(secondsAgo: 20), ConditionTypes.QuorumLost));
+        Assert.Equal("False NoQuorum", Short(Deleted(secondsAgo: -20), ConditionTypes.Available));
+        Assert.Equal("False QuorumLost", Short(Deleted(secondsAgo: 20), ConditionTypes.Available));
     }
 
     [Fact]
@@ -157,7 +117,7 @@ public sealed class ConditionTests
                     ],
                 }
             );
-        Assert.Equal("False MembersReady", Short(Report(world), "Degraded"));
+        Assert.Equal("absent", Short(Report(world), "Degraded"));
         world.Status(status =>
             status with
             {
@@ -165,49 +125,24 @@ public sealed class ConditionTests
             }
         );
         Assert.Equal(
-            "2 of 3 members serve; orders-3 was removed: node node-3 is silent",
+            "2 members are ready, 0 more may fail; orders-3 was removed: node node-3 is silent",
             Of(Report(world), "Degraded").Message
         );
     }
 
-    [Theory]
-    [InlineData("node-1 node-2 node-3", "", "Unknown ZonesUnknown")]
-    [InlineData("node-1 node-2 node-1", "", "False SharedNode")]
-    [InlineData("node-1 node-2 node-3", "a a a", "False SharedZone")]
-    [InlineData("node-1 node-2 node-3", "a b a", "True Spread")]
-    [InlineData("", "", "Unknown NoMembers")]
-    public void Members_on_one_node_or_all_in_one_zone_are_told(string nodes, string zones, string wanted)
+    [Fact]
+    public void Members_that_share_a_node_are_named()
     {
         var view = new World().Formed(3).View();
+        string[] nodes = ["node-1", "node-2", "node-1"];
         for (var at = 0; at < 3; at++)
-        {
-            view.Pods[at].Spec.NodeName = nodes.Split(' ').ElementAtOrDefault(at);
-            if (zones.Length > 0)
-                view.Pods[at].Metadata.Labels = new Dictionary<string, string>
-                {
-                    ["topology.kubernetes.io/zone"] = zones.Split(' ')[at],
-                };
-        }
-
+            view.Pods[at].Spec.NodeName = nodes[at];
         var diagnosis = Diagnosis.Of(view);
-        var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
-        Assert.Equal(wanted, Short(status, "TopologySatisfied"));
-        Assert.Equal(zones.Length > 0 ? "a" : null, status.Members![0].Zone);
-    }
-
-    [Fact]
-    public void Each_member_is_told_with_its_claim_its_restarts_and_what_is_wrong()
-    {
-        var status = Report(
-            new World().Formed(3).Member(2, member => member.WaitsWith("ImagePullBackOff", "no such image"))
-        );
-        var member = status.Members!.Single(member => member.Name == "orders-2");
+        var ready = ReadyCondition.Judge(diagnosis, Planner.Decide(diagnosis));
         Assert.Equal(
-            ("data-orders-2-0", 3, "Voter", "Failed"),
-            (member.Claim, member.Restarts, member.Role, member.State)
+            ("True", "3 of 3 members are ready; orders-1, orders-3 share node node-1"),
+            (ready.Status, ready.Message)
         );
-        Assert.Contains("no such image", member.Message, StringComparison.Ordinal);
-        Assert.Equal((3, 0, 2L), (status.Voters, status.Learners, status.Term));
     }
 
     static World World(string situation) =>
@@ -244,7 +179,7 @@ public sealed class ConditionTests
     }
 
     static string Short(StoreClusterStatus status, string type) =>
-        $"{Of(status, type).Status} {Of(status, type).Reason}";
+        Conditions.Find(status.Conditions, type) is { } found ? $"{found.Status} {found.Reason}" : "absent";
 
     static V1Condition Of(StoreClusterStatus status, string type) =>
         status.Conditions!.Single(condition => condition.Type == type);

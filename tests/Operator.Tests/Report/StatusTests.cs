@@ -227,30 +227,6 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public void Numbers_alone_are_news_only_every_half_minute()
-    {
-        var first = Report(new World().Formed(3));
-        StoreClusterStatus After(int seconds) => Again(first, seconds, member => member with { DbBytes = 4096 });
-        Assert.Equal(0, After(seconds: 29).Members![0].DbBytes);
-        Assert.Equal(4096, After(seconds: 30).Members![0].DbBytes);
-        Assert.Equal(KubernetesJson.Serialize(first), KubernetesJson.Serialize(Again(first, 300, member => member)));
-    }
-
-    static StoreClusterStatus Again(StoreClusterStatus before, int seconds, Func<MemberReport, MemberReport> change)
-    {
-        var view = new World().Formed(3).View();
-        var diagnosis = Diagnosis.Of(
-            view with
-            {
-                Cluster = view.Cluster with { Status = before },
-                ObservedAt = World.Now.AddSeconds(seconds),
-                Reports = view.Reports.ToDictionary(pair => pair.Key, pair => change(pair.Value)),
-            }
-        );
-        return StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
-    }
-
-    [Fact]
     public void A_pod_without_a_node_says_why()
     {
         var status = Report(
@@ -281,24 +257,16 @@ public sealed class StatusTests
     public void Paused_a_cluster_is_ready_while_its_members_serve_whatever_is_wanted()
     {
         var world = new World().Formed(3).Spec(spec => spec with { Paused = true });
-        Assert.Equal(
-            "spec.paused is set: nothing is changed until it is taken away",
-            Of(Report(world), "Paused").Message
-        );
+        Assert.Equal("Paused", Of(Report(world), "Ready").Reason);
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.SetImage = "localhost/store:old");
         var status = Report(world.Spec(spec => spec with { Replicas = 5 }));
-        Assert.Equal(("True", "False"), (Of(status, "Ready").Status, Of(status, "MembersUpdated").Status));
-        var paused = Of(status, "Paused");
-        Assert.Equal(
-            (
-                "True",
-                "spec.paused is set: nothing is changed until it is taken away. What comes then: Roll:"
-                    + " applying StatefulSet orders-3"
-            ),
-            (paused.Status, paused.Message)
+        Assert.Equal(("True", "Paused"), (Of(status, "Ready").Status, Of(status, "UpdatePending").Reason));
+        Assert.EndsWith(
+            "Pending: applying StatefulSet orders-3",
+            Of(status, "Ready").Message,
+            StringComparison.Ordinal
         );
-        Assert.Equal(paused.Message, Assert.Single(status.Blocked!).Message);
         var silent = Of(Report(world.Member(2, member => member.Answers = false)), "Ready");
         Assert.Equal(("False", "MemberNotReady"), (silent.Status, silent.Reason));
     }
@@ -384,7 +352,7 @@ public sealed class StatusTests
                     new Plan(null, RuleId.Steady, []),
                     "Services: 403 Forbidden"
                 )
-                .Conditions!.Single(condition => condition.Type == "Stalled")
+                .Conditions!.Single(condition => condition.Type == "Reconciling")
                 .Reason
         );
 

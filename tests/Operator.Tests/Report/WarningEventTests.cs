@@ -185,7 +185,7 @@ public sealed class WarningEventTests
 
     static void Says(string reason, string words, World world)
     {
-        foreach (var (type, status) in new[] { ("Ready", "False"), ("Degraded", "True"), ("AllMembersReady", "False") })
+        foreach (var (type, status) in new[] { ("Ready", "False"), ("Degraded", "True"), ("Reconciling", "True") })
         {
             var condition = Condition(world, type);
             Assert.Equal((status, reason), (condition.Status, condition.Reason));

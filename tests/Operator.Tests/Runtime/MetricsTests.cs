@@ -243,7 +243,7 @@ public sealed class MetricsTests : IDisposable
     [Fact]
     public void Each_new_StoreCluster_has_its_series_however_many_were_deleted()
     {
-        string[] types = ["Ready", "Available", "Stalled", "Degraded", "Progressing"];
+        string[] types = ["Ready", "Available", "Stalled", "Degraded", "Reconciling"];
         var time = new FakeTimeProvider();
         using var page = new ClusterPage(meter.Name, time);
         new ClusterMetrics(clusters, schedules).Export(meter);

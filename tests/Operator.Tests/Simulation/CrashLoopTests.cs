@@ -25,8 +25,7 @@ public sealed class CrashLoopTests
         var before = simulation.Writes.Writes.Count;
         simulation.Run(TimeSpan.FromMinutes(30));
         var writes = simulation.Writes.Writes.Skip(before).ToList();
-        Assert.True(writes.Count <= 6, string.Join('\n', writes));
-        Assert.InRange(Member(simulation).Restarts!.Value, 7, 20);
+        Assert.Empty(writes);
         Assert.Equal("Failed", Member(simulation).State);
         Assert.Contains("panic: out of luck", Member(simulation).Message, StringComparison.Ordinal);
 
@@ -35,5 +34,5 @@ public sealed class CrashLoopTests
     }
 
     static MemberStatus Member(Simulation simulation) =>
-        simulation.Cluster(Scenario.Cluster).Status!.Members!.Single(member => member.Pod == Pod);
+        simulation.Cluster(Scenario.Cluster).Status!.Members!.Single(member => $"{member.Name}-0" == Pod);
 }

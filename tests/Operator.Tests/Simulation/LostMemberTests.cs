@@ -124,11 +124,11 @@ public sealed class LostMemberTests
         simulation.Delete("persistentvolumeclaims", "data-orders-2-0");
         simulation.Apply(Orders, Scenario.Spec(3));
         simulation.RunUntil(
-            () => simulation.Says(Orders, ConditionTypes.QuorumLost, "True"),
+            () => simulation.ReasonOf(Orders) == Reason.QuorumLost,
             TimeSpan.FromMinutes(2),
             () => simulation.Describe(Orders)
         );
-        var lost = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == ConditionTypes.QuorumLost);
+        var lost = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == ConditionTypes.Ready);
         Assert.StartsWith("2 of 3 members are lost", lost.Message, StringComparison.Ordinal);
         Assert.Contains("\"member\":\"Best\"", lost.Message, StringComparison.Ordinal);
         simulation.Repair("repair", Orders, StoreRestoreSpec.Best);

@@ -17,7 +17,7 @@ public sealed class LostQuorumTests
     public void One_object_forms_the_cluster_anew_from_what_is_left(string member)
     {
         using var simulation = Burnt(out var nodes);
-        var lost = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == ConditionTypes.QuorumLost);
+        var lost = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == ConditionTypes.Ready);
         // What loses nothing comes first.
         Assert.Matches($"kubectl delete node {string.Join(' ', nodes)}: .*\"member\":\"Best\"", lost.Message);
         var survivor = Assert.Single(simulation.Cluster(Orders).Status!.Survivors!);
@@ -182,7 +182,7 @@ public sealed class LostQuorumTests
                     DataMark.Repaired
                 )
             );
-        Assert.Equal("True", QuorumLostCondition.Judge(Diagnosis.Of(world.View()))?.Status);
+        Assert.NotNull(QuorumLoss.Describe(Diagnosis.Of(world.View())));
     }
 
     /// <summary>Kubernetes deletes the volume when the repair ends its pod, or forgets that of a lost node.</summary>
@@ -282,7 +282,7 @@ public sealed class LostQuorumTests
             .Operation(operation, 3);
         if (operation == Operations.Remove)
             world.Member(3, member => member.LosesItsNode(seconds: 600));
-        Assert.Null(QuorumLostCondition.Judge(Diagnosis.Of(world.View())));
+        Assert.Null(QuorumLoss.Describe(Diagnosis.Of(world.View())));
     }
 
     /// <summary>Status has forgotten its mark, or somebody has taken it away to look into the volume.</summary>

@@ -361,7 +361,7 @@ public sealed class PeopleTests
             }
         );
         simulation.Run(TimeSpan.FromMinutes(1));
-        var restored = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == "Restored");
+        var restored = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == "Ready");
         Assert.Equal(("False", "RestoreFailed"), (restored.Status, restored.Reason));
         Assert.Contains($"{Url}: there is no such file (404)", restored.Message, StringComparison.Ordinal);
         simulation.Store.Backups.Snapshots.Add(Url);

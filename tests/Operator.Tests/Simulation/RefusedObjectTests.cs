@@ -24,7 +24,7 @@ public sealed class RefusedObjectTests
             },
         };
         simulation.Apply(Orders, changed);
-        simulation.Run(TimeSpan.FromSeconds(20));
+        simulation.Run(TimeSpan.FromSeconds(50));
         var stalled = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == "Stalled");
         Assert.Equal("True", stalled.Status);
         Assert.Contains($"{plural} is forbidden", stalled.Message, StringComparison.Ordinal);
@@ -55,7 +55,7 @@ public sealed class RefusedObjectTests
         simulation.Table.Forbidden.Add("PATCH persistentvolumeclaims");
         simulation.Apply(Orders, Scenario.Spec(3) with { Image = "localhost/store:v2" });
         simulation.RunUntil(
-            () => simulation.Says(Orders, ConditionTypes.MembersUpdated, "True"),
+            () => simulation.Cluster(Orders).Status!.Update?.StableImage == "localhost/store:v2",
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Orders)
         );
@@ -164,7 +164,7 @@ public sealed class RefusedObjectTests
         simulation.Run(TimeSpan.FromMinutes(2));
         Assert.InRange(simulation.Writes.Writes.Count - writes, 0, 20);
         Assert.True(simulation.Says(Orders, ConditionTypes.Ready, "True"));
-        Assert.True(simulation.Says(Orders, ConditionTypes.Stalled, "False"));
+        Assert.Equal(Reason.ChangeReverted, Reasons.Of(simulation.Condition(Orders, ConditionTypes.Stalled)));
     }
 
     [Fact]

@@ -47,7 +47,8 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 () => simulation.Describe(Cluster)
             );
             simulation.Run(TimeSpan.FromSeconds(10));
-            var other = simulation.Cluster(Cluster).Status!.Members!.First(member => member.State == "Ready").Pod!;
+            var other =
+                simulation.Cluster(Cluster).Status!.Members!.First(member => member.State == "Ready").Name + "-0";
             var before = simulation.Table.Get("pods", Simulation.Key(other))!["metadata"]!["uid"]!.ToString();
             simulation.Conduct.Disturbed();
             simulation.Delete("pods", other);
@@ -212,9 +213,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             Want(simulation, 3);
             simulation.Apply(Cluster, Spec(3, "localhost/store:next") with { Suspend = true });
             simulation.RunUntil(
-                () =>
-                    simulation.Table.List("pods").Count == 0
-                    && simulation.Says(Cluster, ConditionTypes.Suspended, "True"),
+                () => simulation.Table.List("pods").Count == 0 && simulation.ReasonOf(Cluster) == Reason.Suspended,
                 TimeSpan.FromMinutes(5),
                 () => simulation.Describe(Cluster)
             );
@@ -397,7 +396,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 }
             );
             simulation.RunUntil(
-                () => simulation.Says(Cluster, ConditionTypes.Restored, "False"),
+                () => simulation.Cluster(Cluster).Status?.Conditions is not null,
                 TimeSpan.FromMinutes(1),
                 () => simulation.Describe(Cluster)
             );
@@ -423,7 +422,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             simulation.Store.Etcd.Running.Add("http://etcd:2379");
             simulation.Apply(Cluster, Following(Spec(3), "http://etcd:2379"));
             simulation.RunUntil(
-                () => simulation.Says(Cluster, ConditionTypes.EtcdCopied, "True"),
+                () => simulation.ReasonOf(Cluster) == Reason.FollowingEtcd,
                 TimeSpan.FromMinutes(1),
                 () => simulation.Describe(Cluster)
             );

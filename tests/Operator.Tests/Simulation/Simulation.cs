@@ -322,10 +322,22 @@ sealed class Simulation : IDisposable
     {
         var cluster = Cluster(name);
         return cluster.Status is { Operation: null, Blocked: null } status
-            && status.ObservedGeneration == cluster.Metadata.Generation
             && Says(status, ConditionTypes.Ready, "True")
-            && Says(status, ConditionTypes.Progressing, "False");
+            && IsReconciled(name)
+            && ReasonOf(name) == Reason.MembersReady;
     }
+
+    /// <summary>Helm and Flux would stop waiting and report success.</summary>
+    public bool IsReconciled(string name) =>
+        Cluster(name).Status?.ObservedGeneration == Cluster(name).Metadata.Generation
+        && Condition(name, ConditionTypes.Reconciling) is null
+        && Condition(name, ConditionTypes.Stalled) is null;
+
+    public k8s.Models.V1Condition? Condition(string name, string type) =>
+        Conditions.Find(Cluster(name).Status?.Conditions, type);
+
+    /// <summary>The reason of Ready.</summary>
+    public Reason ReasonOf(string name) => Reasons.Of(Condition(name, ConditionTypes.Ready));
 
     public bool Says(string name, string type, string wanted) =>
         Cluster(name).Status is { } status && Says(status, type, wanted);

@@ -27,10 +27,8 @@ static class WorldState
         "podIP",
         "clusterID",
         Annotations.ClusterId,
-        "memberID",
         "leader",
         "restartCount",
-        "restarts",
         "term",
         "loaded",
         "nextRenewal",
@@ -66,11 +64,7 @@ static class WorldState
         "removedMembers",
         "node",
         "nodeName",
-        "zone",
         "lastState",
-        "lagEntries",
-        "dbBytes",
-        "dbInUseBytes",
         "storage",
         "storageClassName",
         "blocked",
@@ -110,7 +104,7 @@ static class WorldState
             if (name.StartsWith("pods/", StringComparison.Ordinal))
                 ForgetTicket(item);
             if (name.StartsWith("storeclusters/", StringComparison.Ordinal))
-                ForgetPlacesAndVolumes(item);
+                ForgetVolumes(item);
             lines[name] = Sorted(item);
         }
 
@@ -250,20 +244,11 @@ static class WorldState
             arguments.Remove(argument);
     }
 
-    /// <summary>Who shares a node follows from where pods came to lie, and what a rested cluster declines (a smaller
-    /// volume) from the volumes that it has.</summary>
-    static void ForgetPlacesAndVolumes(JsonObject cluster)
-    {
-        if (cluster["status"]?["conditions"] is not JsonArray conditions)
-            return;
-        foreach (var condition in conditions.OfType<JsonObject>().ToList())
-        {
-            if ((string?)condition["type"] == ConditionTypes.TopologySatisfied)
-                conditions.Remove(condition);
-            if ((string?)condition["type"] == ConditionTypes.Progressing)
-                condition.Remove("reason");
-        }
-    }
+    /// <summary>Whether a cluster stalls on a smaller volume size follows from the volumes that it has.</summary>
+    static void ForgetVolumes(JsonObject cluster) =>
+        (cluster["status"]?["conditions"] as JsonArray)?.RemoveAll(condition =>
+            (string?)condition!["reason"] == nameof(Reason.StorageUnchangeable)
+        );
 
     public static JsonNode? Sorted(JsonNode? node) =>
         node switch

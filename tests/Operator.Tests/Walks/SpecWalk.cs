@@ -384,7 +384,7 @@ sealed class SpecWalk : IWalk
         var ready = Condition(cluster, ConditionTypes.Ready);
         if (spec.Paused)
         {
-            Assert.Equal("True", Condition(cluster, ConditionTypes.Paused).Status);
+            Assert.Contains(cluster.Status!.Blocked!, blocked => blocked.Reason == Reason.Paused);
             return;
         }
 

@@ -1,0 +1,163 @@
+using System.Text.Json.Nodes;
+using k8s;
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>Stalled and Warning events are for problems only, and a healthy status is short.</summary>
+public sealed class ProgressTests
+{
+    const string Orders = Scenario.Cluster;
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(1, 2)]
+    [InlineData(3, 1)]
+    [InlineData(3, 2)]
+    [InlineData(3, 3)]
+    public void Bootstrap_update_suspend_and_scaling_cause_no_warning_and_never_stall(int replicas, int seed)
+    {
+        using var simulation = new Simulation(seed);
+        var updated = Scenario.Spec(replicas, "localhost/store:next");
+        StoreClusterSpec[] specs =
+        [
+            Scenario.Spec(replicas),
+            updated,
+            updated with
+            {
+                Suspend = true,
+            },
+            updated,
+            updated with
+            {
+                Replicas = replicas + 2,
+            },
+            updated,
+        ];
+        foreach (var spec in specs)
+        {
+            simulation.Apply(Orders, spec);
+            Until(simulation, () =>
+            {
+                Assert.Null(simulation.Condition(Orders, ConditionTypes.Stalled));
+                return simulation.IsReconciled(Orders);
+            });
+            simulation.SendEvents();
+        }
+
+        Assert.NotEmpty(simulation.Table.List("events"));
+        Assert.Empty(Warnings(simulation));
+    }
+
+    [Fact]
+    public void The_status_of_a_healthy_cluster_fits_on_one_screen()
+    {
+        using var simulation = Serving();
+        var status = JsonNode.Parse(KubernetesJson.Serialize(simulation.Cluster(Orders).Status))!;
+        Assert.True(DescribeLines(status) <= 60, $"{DescribeLines(status)} lines: {status}");
+    }
+
+    [Fact]
+    public void There_are_at_most_ten_condition_types() =>
+        Assert.InRange(typeof(ConditionTypes).GetFields().Length, 1, 10);
+
+    [Theory]
+    [InlineData("image", Reason.ImagePullFailed)]
+    [InlineData("class", Reason.ProvisioningFailed)]
+    [InlineData("admission", Reason.PodRejected)]
+    [InlineData("crash", Reason.CrashLooping)]
+    public void A_bootstrap_that_cannot_finish_stalls_with_its_cause_after_a_grace_period(string fault, Reason reason)
+    {
+        using var simulation = new Simulation();
+        var spec = Scenario.Spec(3, "localhost/store:next");
+        if (fault == "image")
+            simulation.Kubernetes.MissingImages.Add(spec.Image!);
+        if (fault == "class")
+            simulation.Kubernetes.MissingClasses.Add("fast");
+        if (fault == "admission")
+            simulation.Kubernetes.RefusesPods = "violates PodSecurity";
+        if (fault == "crash")
+            simulation.Kubernetes.Crashing.Add("orders-1-0");
+        simulation.Apply(Orders, spec with { Storage = spec.Storage with { StorageClassName = "fast" } });
+        simulation.Run(TimeSpan.FromSeconds(25));
+        Assert.Null(simulation.Condition(Orders, ConditionTypes.Stalled));
+        simulation.Run(TimeSpan.FromSeconds(75));
+        Assert.Equal(reason, Reasons.Of(simulation.Condition(Orders, ConditionTypes.Stalled)));
+        Assert.Null(simulation.Condition(Orders, ConditionTypes.Reconciling));
+        simulation.SendEvents();
+        Assert.Contains(Warnings(simulation), warning => warning.StartsWith($"{reason}:", StringComparison.Ordinal));
+    }
+
+    /// <summary>Otherwise the helm upgrade that corrects the image would fail on the previous Stalled.</summary>
+    [Fact]
+    public void A_corrected_spec_is_never_stalled_by_the_fault_of_the_previous_one()
+    {
+        using var simulation = Serving();
+        simulation.Kubernetes.MissingImages.Add("localhost/store:typo");
+        simulation.Apply(Orders, Scenario.Spec(3, "localhost/store:typo"));
+        Until(simulation, () => simulation.Says(Orders, ConditionTypes.Stalled, "True"));
+        simulation.Apply(Orders, Scenario.Spec(3));
+        var generation = simulation.Cluster(Orders).Metadata.Generation;
+        Until(simulation, () =>
+        {
+            Assert.NotEqual(generation, simulation.Condition(Orders, ConditionTypes.Stalled)?.ObservedGeneration);
+            return simulation.IsSettled(Orders);
+        });
+    }
+
+    /// <summary>The pod is dry-run again periodically, and the reconcile that does so reports no rejection.</summary>
+    [Fact]
+    public void Retries_neither_restart_the_grace_period_nor_clear_Stalled()
+    {
+        using var simulation = Serving();
+        simulation.Kubernetes.RefusesPods = "violates PodSecurity";
+        simulation.Apply(Orders, Scenario.Spec(3, "localhost/store:next"));
+        simulation.Run(TimeSpan.FromMinutes(1));
+        var stalled = simulation.Condition(Orders, ConditionTypes.Stalled);
+        Assert.Equal(Reason.PodRejected, Reasons.Of(stalled));
+        simulation.Run(TimeSpan.FromMinutes(3));
+        Assert.Equal(
+            stalled!.LastTransitionTime,
+            simulation.Condition(Orders, ConditionTypes.Stalled)?.LastTransitionTime
+        );
+    }
+
+    [Fact]
+    public void A_suspended_template_that_never_ran_is_not_remembered_for_rollback()
+    {
+        using var simulation = Serving();
+        var stable = simulation.Cluster(Orders).Status!.Update;
+        simulation.Apply(Orders, Scenario.Spec(3, "localhost/store:next") with { Suspend = true });
+        Until(simulation, () => simulation.IsReconciled(Orders));
+        Assert.Equal(stable, simulation.Cluster(Orders).Status!.Update);
+    }
+
+    /// <summary>kubectl describe prints each field, and each value of a list, on its own line.</summary>
+    static int DescribeLines(JsonNode? node) =>
+        node switch
+        {
+            JsonObject fields => fields.Sum(field => 1 + DescribeLines(field.Value)),
+            JsonArray items => items.Sum(item => Math.Max(1, DescribeLines(item))),
+            _ => 0,
+        };
+
+    static List<string> Warnings(Simulation simulation) =>
+        [
+            .. simulation
+                .Table.List("events")
+                .Where(item => (string?)item["type"] == "Warning" && item["reportingController"] is not null)
+                .Select(item => $"{item["reason"]}: {item["note"]}"),
+        ];
+
+    static Simulation Serving()
+    {
+        var simulation = new Simulation();
+        simulation.Apply(Orders, Scenario.Spec(3));
+        simulation.RunUntilSettled(Orders);
+        return simulation;
+    }
+
+    static void Until(Simulation simulation, Func<bool> reached) =>
+        simulation.RunUntil(reached, TimeSpan.FromMinutes(10), () => simulation.Describe(Orders));
+}
