@@ -5,7 +5,7 @@ metadata:
   name: storebackupschedules.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: ee71c2d139c4533c
+    storecluster.io/schema-hash: ce33b710889067f9
 spec:
   group: storecluster.io
   names:
@@ -213,7 +213,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: "Scheduled: True while there will be more. The message says what comes next, what was skipped, or what is wrong. Stalled: True while something has to be corrected."
+                  description: "Scheduled: True while there will be more. The message says what comes next, what was skipped, or what is wrong. Reconciling and then Stalled are present while user action is needed."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

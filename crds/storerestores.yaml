@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "811e4e552e4535a4"
+    storecluster.io/schema-hash: "0e1bc0fa99142e91"
 spec:
   group: storecluster.io
   names:
@@ -349,6 +349,10 @@ spec:
             status:
               type: object
               properties:
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  description: The generation of the spec that this status describes.
                 phase:
                   type: string
                   description: Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed. The last two are final.
@@ -864,6 +868,10 @@ spec:
                 safetyBackup:
                   type: object
                   properties:
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The generation of the spec that this status describes.
                     phase:
                       type: string
                       description: Pending, Running, Succeeded or Failed. The last two are final.
@@ -1146,7 +1154,7 @@ spec:
                           - reason
                           - message
                           - lastTransitionTime
-                      description: Complete when it has succeeded and Failed when it has not, both absent before; Stalled while the operator cannot read this object or fails on it.
+                      description: Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - type
@@ -1194,10 +1202,12 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: Complete when it has succeeded and Failed when it has not, both absent before; Stalled while the operator cannot read this object or fails on it.
+                  description: Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
               description: What became of it.
+              default:
+                observedGeneration: -1
           required:
             - spec

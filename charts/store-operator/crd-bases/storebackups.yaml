@@ -5,7 +5,7 @@ metadata:
   name: storebackups.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "0aeebe150d8de564"
+    storecluster.io/schema-hash: "887b4681b8de5e11"
 spec:
   group: storecluster.io
   names:
@@ -92,6 +92,10 @@ spec:
             status:
               type: object
               properties:
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  description: The generation of the spec that this status describes.
                 phase:
                   type: string
                   description: Pending, Running, Succeeded or Failed. The last two are final.
@@ -374,10 +378,12 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: Complete when it has succeeded and Failed when it has not, both absent before; Stalled while the operator cannot read this object or fails on it.
+                  description: Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
               description: What became of it.
+              default:
+                observedGeneration: -1
           required:
             - spec
