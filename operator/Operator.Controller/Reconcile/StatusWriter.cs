@@ -45,6 +45,13 @@ sealed class StatusWriter(
 
         if (Changed(cluster, status, ConditionTypes.Stalled) is { } stalled)
             events.Warning(cluster, stalled.Reason, stalled.Message);
+        var known = cluster.Status?.Blocked ?? [];
+        foreach (var blocked in status.Blocked?.ExceptBy(known.Select(one => one.Reason), one => one.Reason) ?? [])
+        {
+            if (blocked.Reason.Class == ReasonClass.NeedsAction)
+                events.Record(cluster, blocked.Reason, blocked.Message!);
+        }
+
         foreach (var removed in status.RemovedMembers?.Except(cluster.Status?.RemovedMembers ?? []).Reverse() ?? [])
             events.Normal(
                 cluster,

@@ -287,7 +287,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
         // Ready is also True while the cluster is paused or suspended.
         return
             ready is { Status: "True" }
-            && seen.ObservedGeneration == cluster.Metadata.Generation
+            && ready.ObservedGeneration == cluster.Metadata.Generation
             && cluster.Spec is { Paused: false, Suspend: false }
             ? status with
             {

@@ -75,6 +75,6 @@ public static class Outcome
             _ => [Progress.Of(before, value, generation, now)],
         };
         // Statuses are compared as records, and so their lists by reference.
-        return KubernetesJson.Serialize(conditions) == KubernetesJson.Serialize(before) ? before! : conditions;
+        return before is not null && KubernetesJson.Serialize(conditions) == KubernetesJson.Serialize(before) ? before : conditions;
     }
 }

@@ -113,6 +113,8 @@ static class ReadyCondition
         // Status is written before the step is executed.
         if (plan.Step is Step.Apply { Object: V1StatefulSet set })
             return Not(Ongoing(diagnosis) ?? Reason.Updating, $"updating StatefulSet {set.Metadata.Name}");
+        if (Replacement.Requested(diagnosis) is { } requested)
+            return Not(Reason.Replacing, $"{requested.Name} will be replaced on request");
         // A deployment must not wait for days until an update is allowed. UpdatePending reports it.
         if (plan.Blocked.FirstOrDefault(IsDeferred) is { } deferred)
             return new("True", deferred.Reason, $"{Count(diagnosis)}; {deferred.Message}");

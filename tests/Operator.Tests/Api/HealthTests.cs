@@ -70,7 +70,7 @@ public sealed class HealthTests
         {
             simulation.Apply("orders", Scenario.Following(Scenario.Spec(3), Etcd, switchOver));
             simulation.RunUntil(
-                () => Kstatus(Json(simulation.Cluster("orders"))) != "InProgress",
+                () => simulation.IsReconciled("orders"),
                 TimeSpan.FromMinutes(5),
                 () => simulation.Describe("orders")
             );

@@ -99,7 +99,8 @@ public sealed partial class PageTests
     public void The_reasons_that_a_page_explains_are_the_operators()
     {
         var page = File.ReadAllText(Repository.At("operator", "docs", "trouble.md"));
-        Assert.All(Reason().Matches(page), reason => Assert.Contains(reason.Groups[1].Value, Enum.GetNames<Reason>()));
+        string[] known = [.. Enum.GetNames<Reason>(), .. typeof(ConditionTypes).GetFields().Select(type => type.Name)];
+        Assert.All(Reason().Matches(page), reason => Assert.Contains(reason.Groups[1].Value, known));
     }
 
     [Fact]

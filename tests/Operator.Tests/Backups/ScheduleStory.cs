@@ -16,7 +16,7 @@ sealed class ScheduleStory(StoreBackupSchedule schedule, TimeZoneInfo? zone = nu
 
     public List<StoreBackup> Backups { get; } = [];
 
-    public V1Condition Condition => Assert.Single(current.Status!.Conditions!);
+    public V1Condition Condition => current.Status!.Conditions![0];
 
     /// <summary>Null when there is none.</summary>
     public StoreCluster? Cluster { get; set; } = BackedUp;

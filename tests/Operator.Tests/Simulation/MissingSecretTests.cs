@@ -197,10 +197,11 @@ public sealed class MissingSecretTests
             },
         };
 
-    /// <summary>A pass every ten seconds, each with two or three reads, and no write.</summary>
+    /// <summary>A pass every ten seconds, each with two or three reads, and no write once it is Stalled.</summary>
     static void Calm(Simulation simulation)
     {
-        simulation.Run(TimeSpan.FromSeconds(10));
+        simulation.Run(TimeSpan.FromSeconds(45));
+        Assert.True(simulation.Says(Scenario.Cluster, ConditionTypes.Stalled, "True"), simulation.Describe(Scenario.Cluster));
         var (reads, writes) = (simulation.Table.Reads.GetValueOrDefault("secrets"), simulation.Writes.Writes.Count);
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.InRange(simulation.Table.Reads.GetValueOrDefault("secrets") - reads, 1, 21);
