@@ -4,7 +4,13 @@ static class StatusCommand
 {
     static readonly TimeSpan LeaseExpiry = TimeSpan.FromMinutes(1);
 
-    static readonly string[] Abnormal = [ConditionTypes.Stalled, ConditionTypes.Degraded, ConditionTypes.Reconciling];
+    static readonly string[] Abnormal =
+    [
+        ConditionTypes.Stalled,
+        ConditionTypes.Degraded,
+        ConditionTypes.Reconciling,
+        ConditionTypes.UpdatePending,
+    ];
 
     public static async Task RunAsync(Invocation run)
     {
@@ -24,7 +30,9 @@ static class StatusCommand
             Terminal.Print($"Client certificate: Secret {secret}");
         Terminal.PrintTable(
             ["MEMBER", "ROLE", "STATE", "NODE", "VERSION"],
-            status.Members?.Select(one => new[] { one.Name, Role(status, one), $"{one.State}", one.Node, one.Version })
+            status.Members?.Select(one =>
+                new[] { one.Name, Role(status, one), $"{one.State}", one.Node, one.Version ?? status.Version }
+            )
         );
         Terminal.PrintTable(
             ["REMOVED", "TIME", "REASON", "MESSAGE"],

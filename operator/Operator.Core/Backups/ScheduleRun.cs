@@ -344,7 +344,7 @@ public sealed record ScheduleRun(
         var (before, generation) = (schedule.Status?.Conditions, schedule.Metadata.Generation);
         var scheduled = Conditions.Set(before, ScheduledCondition, value, generation, now);
         return value.Reason.Class == ReasonClass.NeedsAction
-            ? [scheduled, Progress.Of(before, value, generation, now)]
+            ? [scheduled, ProgressCondition.Of(before, value, generation, now)]
             : [scheduled];
     }
 }

@@ -4,7 +4,7 @@ using k8s.Models;
 namespace Operator.Core;
 
 /// <summary>The conditions of a StoreBackup or StoreRestore: Complete or Failed as in a Job, for <c>kubectl wait</c>,
-/// and <see cref="Progress"/> for Helm and Flux.</summary>
+/// and <see cref="ProgressCondition"/> for Helm and Flux.</summary>
 public static class Outcome
 {
     public const string Complete = "Complete",
@@ -72,9 +72,11 @@ public static class Outcome
                 Conditions.Set(before, Failed, value, generation, now),
                 Conditions.Set(before, ConditionTypes.Stalled, value, generation, now),
             ],
-            _ => [Progress.Of(before, value, generation, now)],
+            _ => [ProgressCondition.Of(before, value, generation, now)],
         };
         // Statuses are compared as records, and so their lists by reference.
-        return before is not null && KubernetesJson.Serialize(conditions) == KubernetesJson.Serialize(before) ? before : conditions;
+        return before is not null && KubernetesJson.Serialize(conditions) == KubernetesJson.Serialize(before)
+            ? before
+            : conditions;
     }
 }

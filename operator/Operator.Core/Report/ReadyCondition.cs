@@ -64,7 +64,7 @@ static class ReadyCondition
         var message = outage.Reason == Reason.NoQuorum ? FirstUnready(diagnosis) ?? outage.Message : outage.Message;
         // Only a single member is unavailable during an update.
         return Ongoing(diagnosis) is { } change && (change != Reason.Updating || diagnosis.Members.Count == 1)
-            ? Not(outage.Reason == Reason.NoQuorum ? change : outage.Reason, message)
+            ? Not(outage.Reason is Reason.NoQuorum or Reason.NoEndpoints ? change : outage.Reason, message)
             : Not(outage.Reason, message);
     }
 

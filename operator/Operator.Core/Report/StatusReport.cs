@@ -12,7 +12,7 @@ public static class StatusReport
         var view = diagnosis.View;
         var generation = view.Cluster.Metadata.Generation;
         var ready = ReadyCondition.Judge(diagnosis, plan);
-        var progress = Progress.OfCluster(diagnosis, plan, ready, error);
+        var progress = ProgressCondition.OfCluster(diagnosis, plan, ready, error);
         var version = view.Reports.Values.Select(report => report.Version).Min(VersionOrder.Instance);
         V1Condition? Condition(string type, ConditionValue? value) =>
             value is null

@@ -201,7 +201,10 @@ public sealed class MissingSecretTests
     static void Calm(Simulation simulation)
     {
         simulation.Run(TimeSpan.FromSeconds(45));
-        Assert.True(simulation.Says(Scenario.Cluster, ConditionTypes.Stalled, "True"), simulation.Describe(Scenario.Cluster));
+        Assert.True(
+            simulation.Says(Scenario.Cluster, ConditionTypes.Stalled, "True"),
+            simulation.Describe(Scenario.Cluster)
+        );
         var (reads, writes) = (simulation.Table.Reads.GetValueOrDefault("secrets"), simulation.Writes.Writes.Count);
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.InRange(simulation.Table.Reads.GetValueOrDefault("secrets") - reads, 1, 21);

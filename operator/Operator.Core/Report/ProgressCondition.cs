@@ -6,7 +6,7 @@ namespace Operator.Core;
 /// neither once the spec is reached.</summary>
 /// <remarks>Stalled fails a deployment at once, so a cause must outlast its <see cref="GracePeriod"/> first. The clock
 /// is the lastTransitionTime of Reconciling, which restarts with each new reason or generation.</remarks>
-static class Progress
+static class ProgressCondition
 {
     /// <summary>How long a cause may last before it stalls; null if it never does.</summary>
     internal static TimeSpan? GracePeriod(Reason reason) =>
@@ -20,7 +20,8 @@ static class Progress
             // An autoscaler may be adding a node.
             Reason.Unschedulable or Reason.VolumePending => TimeSpan.FromMinutes(2),
             // These are normal for a while, and nothing reports when they will never end.
-            Reason.AddressPending or Reason.CertificatePending or Reason.PodMissing => TimeSpan.FromMinutes(5),
+            Reason.AddressPending or Reason.CertificatePending or Reason.PodMissing or Reason.NoEndpoints =>
+                TimeSpan.FromMinutes(5),
             Reason.ReadinessFailed or Reason.Unreachable or Reason.NoQuorum => TimeSpan.FromMinutes(5),
             Reason.QuorumAtRisk or Reason.MembersDisagree or Reason.Suspending => TimeSpan.FromMinutes(5),
             _ => reason.Class == ReasonClass.NeedsAction ? TimeSpan.FromSeconds(30) : null,
