@@ -458,7 +458,7 @@ public sealed class ScheduleRunTests
         simulation.Table.Forbidden.Clear();
         simulation.Run(TimeSpan.FromSeconds(31));
         Assert.Single(simulation.Table.List("storebackups"));
-        Assert.Contains("\"Waiting\"", Said(), StringComparison.Ordinal);
+        Assert.Contains("\"Scheduled\"", Said(), StringComparison.Ordinal);
     }
 
     [Fact]

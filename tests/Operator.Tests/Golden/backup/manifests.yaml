@@ -151,8 +151,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "6ae8eafb9be1891a"
-    storecluster.io/checksum: "42ae16bfc2c350e3"
+    storecluster.io/applied: "60dd451ef7f829a6"
+    storecluster.io/checksum: "401e6859e5aadbc5"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -179,7 +179,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "6c7fce240a4ddfc5"
+        storecluster.io/render: "835922b357ccb337"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -237,6 +237,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 10
             timeoutSeconds: 5
           name: store
@@ -256,6 +257,7 @@ spec:
               path: /readyz
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
           securityContext:
@@ -270,6 +272,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 2
             timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError
@@ -460,8 +463,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "9c1e83dbef3a257e"
-    storecluster.io/checksum: "018a957866ab1e79"
+    storecluster.io/applied: "3dcbbe20af750ef2"
+    storecluster.io/checksum: "9beea3d219cf9017"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -488,7 +491,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "6c7fce240a4ddfc5"
+        storecluster.io/render: "835922b357ccb337"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -546,6 +549,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 10
             timeoutSeconds: 5
           name: store
@@ -565,6 +569,7 @@ spec:
               path: /readyz
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
           securityContext:
@@ -579,6 +584,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 2
             timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "4b9f54e4aca2f96e"
-    storecluster.io/checksum: a1ae4a8602e5eaeb
+    storecluster.io/applied: "43bb3acb4ac77ab9"
+    storecluster.io/checksum: "3068654e72002a8c"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: a6342c9bc5aab595
+        storecluster.io/render: b8faaac066a49e23
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -190,6 +190,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 10
             timeoutSeconds: 5
           name: store
@@ -209,6 +210,7 @@ spec:
               path: /readyz
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
           securityContext:
@@ -223,6 +225,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 2
             timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError
@@ -358,8 +361,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "8abac478fc94a563"
-    storecluster.io/checksum: "076ef45de5c8542a"
+    storecluster.io/applied: "4529871c70f80ab0"
+    storecluster.io/checksum: "4ba86e863e8ee1b9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -386,7 +389,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: a6342c9bc5aab595
+        storecluster.io/render: b8faaac066a49e23
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -443,6 +446,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 10
             timeoutSeconds: 5
           name: store
@@ -462,6 +466,7 @@ spec:
               path: /readyz
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
           securityContext:
@@ -476,6 +481,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 2
             timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError

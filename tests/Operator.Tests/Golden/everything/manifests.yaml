@@ -131,8 +131,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "7515cef9c8704837"
-    storecluster.io/checksum: ecdc3f21472d413f
+    storecluster.io/applied: "7a32fae86d5127d5"
+    storecluster.io/checksum: "5886894fdc6d4c4d"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -159,7 +159,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "65599b3aa11313a9"
+        storecluster.io/render: "32549294674b0a2b"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -233,6 +233,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 10
             timeoutSeconds: 5
           name: store
@@ -252,6 +253,7 @@ spec:
               path: /readyz
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
           resources:
@@ -273,6 +275,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 2
             timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError
@@ -377,8 +380,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "43b7a703dd0c37c9"
-    storecluster.io/checksum: d6f9621474375c6d
+    storecluster.io/applied: "002ff3d5f5ab0563"
+    storecluster.io/checksum: "92809b01c85db1b1"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -405,7 +408,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "65599b3aa11313a9"
+        storecluster.io/render: "32549294674b0a2b"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -479,6 +482,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 10
             timeoutSeconds: 5
           name: store
@@ -498,6 +502,7 @@ spec:
               path: /readyz
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
           resources:
@@ -519,6 +524,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 2
             timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: b33514b050ca13c2
-    storecluster.io/checksum: d7ba627827c3df53
+    storecluster.io/applied: "21883dbb30be6a49"
+    storecluster.io/checksum: d1a309617d0d3884
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "841b37548e52170e"
+        storecluster.io/render: feae2500cb8ad1e4
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -191,6 +191,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 10
             timeoutSeconds: 5
           name: store
@@ -210,6 +211,7 @@ spec:
               path: /readyz
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
           resources:
@@ -228,6 +230,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 2
             timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError
@@ -439,8 +442,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: e4e030c8c77f1137
-    storecluster.io/checksum: "529f965d3e5f95f4"
+    storecluster.io/applied: b307cf18e45f6f5a
+    storecluster.io/checksum: "41c1258ebcc6df7c"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -467,7 +470,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "841b37548e52170e"
+        storecluster.io/render: feae2500cb8ad1e4
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -525,6 +528,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 10
             timeoutSeconds: 5
           name: store
@@ -544,6 +548,7 @@ spec:
               path: /readyz
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
           resources:
@@ -562,6 +567,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 2
             timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "2018e7bf5d289d34"
-    storecluster.io/checksum: da72e459e35827dd
+    storecluster.io/applied: fc8ef847123d5605
+    storecluster.io/checksum: cfcaaa6cab307e53
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: dc12b9e4de2c3bd9
+        storecluster.io/render: "1a671cc05543c047"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -191,6 +191,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 10
             timeoutSeconds: 5
           name: store
@@ -210,6 +211,7 @@ spec:
               path: /readyz
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
           securityContext:
@@ -224,6 +226,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 2
             timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError
@@ -304,8 +307,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "3ffdb0d8480c9c98"
-    storecluster.io/checksum: c76cb8464e1d76c9
+    storecluster.io/applied: "6e8de203e1c39e59"
+    storecluster.io/checksum: "0c21c72f4caced90"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -332,7 +335,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: dc12b9e4de2c3bd9
+        storecluster.io/render: "1a671cc05543c047"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -390,6 +393,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 10
             timeoutSeconds: 5
           name: store
@@ -409,6 +413,7 @@ spec:
               path: /readyz
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
           securityContext:
@@ -423,6 +428,7 @@ spec:
               path: /livez
               port: metrics
               scheme: HTTP
+            initialDelaySeconds: 2
             periodSeconds: 2
             timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError
