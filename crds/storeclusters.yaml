@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "9bb8b35458a07962"
+    storecluster.io/schema-hash: d9e7f7a1285617a8
 spec:
   group: storecluster.io
   names:
@@ -30,7 +30,7 @@ spec:
         - name: Ready
           type: string
           jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
-          description: Every wanted member serves
+          description: Matches its spec
         - name: Status
           type: string
           jsonPath: ".status.phase"
@@ -53,8 +53,8 @@ spec:
           description: The lowest version that runs
         - name: Reason
           type: string
-          jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
-          description: Why Ready is what it is
+          jsonPath: ".status.conditions[0].reason"
+          description: Of Stalled, Reconciling or Ready
         - name: Age
           type: date
           jsonPath: ".metadata.creationTimestamp"
@@ -68,15 +68,10 @@ spec:
           jsonPath: ".status.conditions[?(@.type==\"BackupReady\")].status"
           description: Backups are recent enough
           priority: 1
-        - name: Operation
-          type: string
-          jsonPath: ".status.journal.operation.kind"
-          description: The operation under way
-          priority: 1
         - name: Message
           type: string
-          jsonPath: ".status.conditions[?(@.type==\"Ready\")].message"
-          description: More on Ready
+          jsonPath: ".status.conditions[0].message"
+          description: Details
           priority: 1
       schema:
         openAPIV3Schema:
@@ -631,7 +626,7 @@ spec:
                           description: "The Secret, in the same namespace, with what etcd wants to see: ca.crt, tls.crt and tls.key where it speaks https, and etcd-root-password where authentication is on."
                         switchOver:
                           type: boolean
-                          description: False copies etcd, follows its writes, and serves nobody. True has etcd take no more writes, copies the rest, and serves. That takes seconds once EtcdCopied is True.
+                          description: False copies etcd, follows its writes, and serves nobody. True has etcd take no more writes, copies the rest, and serves. That takes seconds once Ready is True.
                       required:
                         - endpoints
                       description: Begin as a copy of a running etcd, follow it, and take its place when told to.
@@ -4358,13 +4353,9 @@ spec:
                   type: integer
                   format: int64
                   description: The spec's generation that this status answers to.
-                observationTime:
-                  type: string
-                  format: date-time
-                  description: When the members' numbers (lag, bytes) were taken. Numbers alone are written at most every 30 seconds.
                 phase:
                   type: string
-                  description: "One word for people: Pending, Forming, Restoring, Following, Running, Full, Scaling, Updating, RolledBack, Degraded, Unavailable, Suspended, Paused, Invalid or Deleting. Programs read conditions."
+                  description: "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded, Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Invalid or Deleting. Automation should read conditions."
                 operator:
                   type: string
                   description: "Who looks after it: namespace and name of its operator's Lease, such as store-system/store-operator. Of several installations one looks after a namespace, and the others leave it alone."
@@ -4397,10 +4388,6 @@ spec:
                   type: integer
                   format: int32
                   description: Members that vote, by the store's own list when it was last read.
-                learners:
-                  type: integer
-                  format: int32
-                  description: Members that receive the log and do not vote yet.
                 term:
                   type: integer
                   format: int64
@@ -4430,56 +4417,31 @@ spec:
                     properties:
                       name:
                         type: string
-                        description: Name of the member and of its StatefulSet.
-                      memberID:
-                        type: string
-                        description: The store's member id (hexadecimal); absent until it has joined.
+                        description: Name of the member and of its StatefulSet. Its pod is NAME-0.
                       role:
                         type: string
-                        description: Voter or Learner; absent until it has joined.
+                        description: Learner while it catches up without a vote; absent otherwise.
                       state:
                         type: string
                         description: Ready, Starting, NotReady, Failed, Missing or Leaving.
-                      pod:
-                        type: string
-                        description: Name of its pod.
                       node:
                         type: string
                         description: Node that the pod runs on.
-                      zone:
-                        type: string
-                        description: Zone of that node, where Kubernetes tells it by a label of the pod (spec.spread).
-                      claim:
-                        type: string
-                        description: Its volume claim.
+                      claimMissing:
+                        type: boolean
+                        description: True while its PVC, data-NAME-0, does not exist.
                       externalAddress:
                         type: string
                         description: Where clients outside of Kubernetes reach it, with spec.services.members.
-                      restarts:
-                        type: integer
-                        format: int32
-                        description: How often the store was started again in this pod.
                       version:
                         type: string
-                        description: Version that the member reports.
+                        description: Version that the member reports, if it differs from status.version.
                       reason:
                         type: string
                         description: Why it is not Ready, in one word.
                       message:
                         type: string
                         description: Why it is not Ready, in a sentence.
-                      lagEntries:
-                        type: integer
-                        format: int64
-                        description: Entries of the log that the leader has and this member has not applied.
-                      dbBytes:
-                        type: integer
-                        format: int64
-                        description: Bytes of its database on disk.
-                      dbInUseBytes:
-                        type: integer
-                        format: int64
-                        description: Bytes that count for spec.server.quota.
                     required:
                       - name
                       - state
@@ -4815,7 +4777,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: Ready, Available, Progressing, Reconciling, Degraded, QuorumHealthy, AllMembersReady, MembersUpdated, IdentityConsistent, TopologySatisfied, StorageHealthy, AuthReady, Stalled, Suspended and Paused; QuorumLost while members are lost and the others are no quorum, CertificatesReady with spec.tls, BackupReady with spec.backup, Restored with spec.bootstrap.restore and after a StoreRestore, EtcdCopied with spec.bootstrap.etcd.
+                  description: Ready, Available, StorageHealthy and CertificatesReady; AuthReady with spec.auth; BackupReady with spec.backup. Reconciling, Stalled, Degraded and UpdatePending are present only while True.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
