@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: d9e7f7a1285617a8
+    storecluster.io/schema-hash: "80835b3184139bea"
 spec:
   group: storecluster.io
   names:
@@ -721,7 +721,7 @@ spec:
                         x-kubernetes-int-or-string: true
                       description: "What a member may use at most, such as memory: 4Gi."
                       maxProperties: 64
-                  description: CPU and memory of each member.
+                  description: "CPU and memory of each member. Defaults apply to a resource that has neither a request nor a limit: requests of cpu 100m and memory 256Mi, and limits of cpu 1 and memory 512Mi."
                 server:
                   type: object
                   properties:
@@ -748,6 +748,9 @@ spec:
                     autoCompaction:
                       type: object
                       properties:
+                        disabled:
+                          type: boolean
+                          description: Keep all history until a client compacts it. Without such a client, the quota fills up.
                         retainSeconds:
                           type: integer
                           format: int32
@@ -761,9 +764,9 @@ spec:
                           minimum: 1
                           maximum: 9000000000000000000
                       x-kubernetes-validations:
-                        - rule: "has(self.retainSeconds) != has(self.retainRevisions)"
-                          message: server.autoCompaction has one of retainSeconds and retainRevisions
-                      description: Old revisions are forgotten by themselves; they are kept for ever when absent.
+                        - rule: "[has(self.disabled) && self.disabled, has(self.retainSeconds), has(self.retainRevisions)].filter(given, given).size() <= 1"
+                          message: server.autoCompaction takes only one of disabled, retainSeconds and retainRevisions
+                      description: Automatic compaction. By default, one hour of history is kept, or twice backup.deltaIntervalSeconds if that is longer.
                     snapshotCatchUpEntries:
                       type: integer
                       format: int32
@@ -836,7 +839,7 @@ spec:
                       description: The Secret, in the same namespace, with the password of the user root (superuserSecret in CloudNativePG). When it changes, so does root's password. After a restore root has it again, whatever the backup says.
                   required:
                     - rootSecretRef
-                  description: Who may do what. Users and roles beside root are made with etcdctl.
+                  description: Enables authentication. Members reject clients until it is on. Adding or removing it restarts them one by one. Create more users and roles with etcdctl.
                 tls:
                   type: object
                   properties:
@@ -1397,7 +1400,7 @@ spec:
                             x-kubernetes-int-or-string: true
                           description: "What a member may use at most, such as memory: 4Gi."
                           maxProperties: 64
-                      description: CPU and memory of the agent in each member's pod. When absent, it requests a tenth of the CPU that the member does, and may have as much memory as the member, or 1Gi where that has no limit.
+                      description: "CPU and memory of the agent in each member's pod. Defaults apply to a resource that has neither a request nor a limit: a tenth of the member's CPU request, a quarter of its CPU limit, a request of 64Mi, and its memory limit (without one, its memory request or 512Mi, whichever is more)."
                     scratchSize:
                       anyOf:
                         - type: integer
@@ -1630,6 +1633,9 @@ spec:
                           description: "Labels of these Services, such as exposed: \"true\"."
                           maxProperties: 64
                       description: "A Service for each member, whose address the member advertises: for clients outside of Kubernetes that follow the member list. None when absent."
+                    allowUnauthenticated:
+                      type: boolean
+                      description: Allow NodePort and LoadBalancer Services without tls.client.mode Mutual or auth. Anyone who reaches them can read and write all data.
                   description: The Services in front of the members.
                 network:
                   type: object
@@ -4345,6 +4351,8 @@ spec:
               x-kubernetes-validations:
                 - rule: "!has(self.version) || !has(self.image) || !self.image.matches(':[^/]+$') || (self.image + '@').contains(':' + self.version + '@') || (has(oldSelf.version) && self.version == oldSelf.version && has(oldSelf.image) && self.image == oldSelf.image)"
                   message: "version does nothing beside an image with a tag or digest of its own: leave one of them out"
+                - rule: "self.tls.client.mode == 'Mutual' || has(self.auth) || !has(self.services) || (has(self.services.allowUnauthenticated) && self.services.allowUnauthenticated) || !(has(self.services.members) || (has(self.services.client) && has(self.services.client.type) && self.services.client.type != 'ClusterIP'))"
+                  message: "a NodePort or LoadBalancer Service would expose all data without authentication: set tls.client.mode to Mutual, add auth, or set services.allowUnauthenticated to true"
               description: What is wanted. The operator never writes here.
             status:
               type: object

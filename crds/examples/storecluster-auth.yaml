@@ -1,6 +1,6 @@
-# Three members that ask everybody who they are. root's password is the Secret's, and follows it; users and roles beside root are made with etcdctl:
-#   etcdctl --user root:change-me user add alice
-# The operator needs the right to read Secrets in this namespace: rbac.secretNamespaces of the chart.
+# Three members with authentication. They reject clients until it is on. root's password follows the Secret, and the
+# certificate in guarded-client-tls may read and write all keys. Create more users with etcdctl:
+#   kubectl storecluster etcdctl guarded -- --user root:change-me user add alice
 apiVersion: v1
 kind: Secret
 metadata:

@@ -33,6 +33,18 @@ public sealed class DependencyTests
         Assert.Empty(Repository.Projects[name].References.Except(Allowed[name]));
     }
 
+    /// <summary>A linked file would bypass the table above.</summary>
+    [Fact]
+    public void The_only_source_file_that_product_projects_share_is_the_list_of_exit_codes() =>
+        Assert.Equal(
+            ["Operator.Core: ../../store/Store.Protocol/ExitCode.cs"],
+            from project in Repository.Projects.Values
+            where !project.IsTest
+            from link in System.Xml.Linq.XDocument.Load(project.Path).Descendants("Compile")
+            where link.Attribute("Include") is not null
+            select $"{project.Name}: {link.Attribute("Include")!.Value}"
+        );
+
     [Fact]
     public void The_simulator_sees_the_cores_alone() =>
         Assert.Empty(Repository.Projects["Store.Simulation"].References.Except(Allowed["Store.Simulation"]));

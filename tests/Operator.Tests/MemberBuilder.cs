@@ -37,7 +37,7 @@ sealed class MemberBuilder(int number)
     public long? GraceSeconds { get; set; }
     public TimeSpan? PodAge { get; set; }
     public TimeSpan? SetAge { get; set; }
-    public string? LastWords { get; set; }
+    public SimulatedExit? LastExit { get; set; }
     public string? ClaimPhase { get; set; }
 
     /// <summary>What its claim says is to become of it.</summary>
@@ -68,7 +68,7 @@ sealed class MemberBuilder(int number)
     public void LosesItsDisk()
     {
         WaitsWith("CrashLoopBackOff", "back-off");
-        LastWords = "store: its disk is empty though it has been a member before";
+        LastExit = SimulatedExit.DataMissing;
         UnreadyFor = TimeSpan.FromSeconds(3);
     }
 
@@ -156,11 +156,15 @@ sealed class MemberBuilder(int number)
                     {
                         Name = "store",
                         State = Container,
-                        LastState = LastWords is null
+                        LastState = LastExit is null
                             ? null
                             : new V1ContainerState
                             {
-                                Terminated = new V1ContainerStateTerminated { ExitCode = 1, Message = LastWords },
+                                Terminated = new V1ContainerStateTerminated
+                                {
+                                    ExitCode = LastExit.Code,
+                                    Message = LastExit.Message,
+                                },
                             },
                         Started = Started ?? PodReady,
                         Ready = ContainerReady ?? PodReady,

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Operator.Core;
+using Store.Protocol;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
 
@@ -45,7 +47,10 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
         var pod = view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Pod);
         if (pod?.Status?.PodIP is not { Length: > 0 } ip)
             return null;
-        var plaintext = new MemberEndpoint(ip, port, member.Host(view.Namespace), Tls: null);
+        var plaintext = new MemberEndpoint(ip, port, member.Host(view.Namespace), Tls: null)
+        {
+            SetupPassword = MemberAuth.SetupPassword(view),
+        };
         if (port == Ports.Client && !ClientModes.ServesTls(pod, TlsSide.Client))
             return plaintext;
         return TrustOf(view) is { } trust ? plaintext with { Tls = trust } : null;
@@ -101,7 +106,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
                     Bounded(status.RaftTerm)
                 )
                 {
-                    Errors = [.. status.Errors],
+                    Alarms = [.. status.Alarms.Select(Read)],
                     Revision = Math.Max(0, status.Header.Revision),
                     LastLogTerm = Bounded(status.LastLogTerm),
                     LastLogIndex = Bounded(status.LastLogIndex),
@@ -270,18 +275,16 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
         }
     }
 
-    /// <summary>They go into a status. So they are taken only when they can be the store's own: anybody may answer
-    /// there.</summary>
+    /// <summary>For status. Only a short line that the member itself sent is quoted, not a local transport
+    /// error.</summary>
     static string Words(RpcException failure) =>
-        failure.Status.Detail is { Length: <= WordsMost } said
-        && (failure.StatusCode != StatusCode.Unavailable || said.StartsWith("etcdserver: ", StringComparison.Ordinal))
-        && !said.Any(char.IsControl)
+        failure.Status is { DebugException: null, Detail: { Length: <= WordsMost } said } && !said.Any(char.IsControl)
             ? said
             : "the member's log says why";
 
     Cluster.ClusterClient Cluster(MemberEndpoint address) => new(Channel(address));
 
-    GrpcChannel Channel(MemberEndpoint address)
+    CallInvoker Channel(MemberEndpoint address)
     {
         var connection = connections.GetOrAdd(address, Open);
         connection.UsedAt = time.GetTimestamp();
@@ -291,7 +294,9 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
                 unused.Channel.Dispose();
         }
 
-        return connection.Channel;
+        return connection.Channel.Intercept(headers =>
+            address.SetupPassword is { } password ? [.. headers, new(AuthSetup.PasswordHeader, password)] : headers
+        );
     }
 
     Connection Open(MemberEndpoint endpoint) =>
@@ -327,6 +332,9 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     /// else.</summary>
     static bool IsRefusal(RpcException failure) =>
         failure.StatusCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument;
+
+    static Alarm Read(AlarmMember alarm) =>
+        new(alarm.Alarm == AlarmType.Corrupt ? Reason.Corrupt : Reason.NoSpace, alarm.MemberID);
 
     static ListedMember Read(string cluster, Member member) =>
         new(

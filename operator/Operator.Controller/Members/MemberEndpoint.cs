@@ -8,6 +8,9 @@ namespace Operator.Controller;
 /// <param name="Tls">Null for plaintext.</param>
 sealed record MemberEndpoint(string Ip, int Port, string Host, MemberTrust? Tls)
 {
+    /// <summary>See <see cref="Core.MemberAuth"/>. Not public, so that ToString omits it.</summary>
+    internal string? SetupPassword { get; init; }
+
     public string Url =>
         Tls is not null ? $"https://{Host}:{Port}"
         : Ip.Contains(':', StringComparison.Ordinal) ? $"http://[{Ip}]:{Port}"

@@ -5,15 +5,23 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Operator.Controller;
 
+/// <summary>A user that the operator manages.</summary>
+/// <param name="Password">Null for a user that authenticates only by certificate.</param>
+sealed record Account(string User, string? Password, string Role)
+{
+    /// <summary>Keeps the password out of logs.</summary>
+    public override string ToString() => User;
+}
+
 /// <summary>The members' users, passwords and whether they count. Each change can be made twice.</summary>
 sealed class UserClient(MemberClient members)
 {
     public const string Root = "root";
 
-    /// <summary>etcd's texts where the status code alone does not tell.</summary>
-    const string Exists = "user name already exists";
-    const string Unknown = "user name not found";
-    const string NotGranted = "role is not granted to the user";
+    /// <summary>Constants of etcd's protocol (rpctypes). They all share the status code FailedPrecondition.</summary>
+    const string Exists = "etcdserver: user name already exists",
+        Unknown = "etcdserver: user name not found",
+        NotGranted = "etcdserver: role is not granted to the user";
 
     /// <summary>Whether authentication is on, as a quorum says; null when this member cannot say.</summary>
     public async Task<bool?> IsEnabledAsync(MemberEndpoint address, CancellationToken cancellation)
@@ -73,7 +81,7 @@ sealed class UserClient(MemberClient members)
         }
     }
 
-    /// <summary>Null when nobody says.</summary>
+    /// <summary>Empty for a user that does not exist; null if the member does not respond.</summary>
     public async Task<IReadOnlyList<string>?> RolesAsync(
         MemberEndpoint address,
         string token,
@@ -86,65 +94,36 @@ sealed class UserClient(MemberClient members)
         {
             return (await client.UserGetAsync(new AuthUserGetRequest { Name = user }, options)).Roles;
         }
-        catch (Exception) when (!cancellation.IsCancellationRequested)
+        catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
-            return null;
+            return failure is RpcException { Status.Detail: Unknown } ? [] : null;
         }
     }
 
-    /// <summary>The user exists with this password and the role root.</summary>
-    /// <returns>Null, or what the store says against it.</returns>
-    public Task<string?> KeepAdministratorAsync(
-        MemberEndpoint address,
-        string? token,
-        string user,
-        string password,
-        CancellationToken cancellation
-    ) => KeepAsync(address, token, user, password, OwnLogin.RootRole, without: null, cancellation);
-
-    /// <summary>The user exists with this password and this role.</summary>
-    /// <param name="without">A role that it loses if it has it; null for none.</param>
-    /// <inheritdoc cref="KeepAdministratorAsync"/>
+    /// <summary>Ensures that the user exists with its password and role, and has the role root only if it
+    /// should.</summary>
+    /// <returns>Null, or the store's error.</returns>
     public Task<string?> KeepAsync(
         MemberEndpoint address,
         string? token,
-        string user,
-        string password,
-        string role,
-        string? without,
+        Account account,
         CancellationToken cancellation
     ) =>
         MemberClient.ChangeAsync(
             async () =>
             {
                 var (client, options) = members.Users(address, token, cancellation);
-                if (!await IgnoringAsync(Exists, () => client
-                            .UserAddAsync(
-                                new AuthUserAddRequest
-                                {
-                                    Name = user,
-                                    Password = password,
-                                    Options = new(),
-                                },
-                                options
-                            )
-                            .ResponseAsync))
-                    await client.UserChangePasswordAsync(
-                        new AuthUserChangePasswordRequest { Name = user, Password = password },
-                        options
-                    );
-                await client.UserGrantRoleAsync(new AuthUserGrantRoleRequest { User = user, Role = role }, options);
-                if (without is not null)
-                    await IgnoringAsync(NotGranted, () =>
-                        client
-                            .UserRevokeRoleAsync(new AuthUserRevokeRoleRequest { Name = user, Role = without }, options)
-                            .ResponseAsync
-                    );
+                var (user, password, role) = account;
+                if (!await IgnoringAsync(Exists, client.UserAddAsync(Adding(account), options)) && password is not null)
+                    await client.UserChangePasswordAsync(new() { Name = user, Password = password }, options);
+                await client.UserGrantRoleAsync(new() { User = user, Role = role }, options);
+                if (role != OwnLogin.RootRole)
+                    await IgnoringAsync(NotGranted, client.UserRevokeRoleAsync(RevokingRoot(user), options));
             },
             cancellation
         );
 
-    /// <inheritdoc cref="KeepAdministratorAsync"/>
+    /// <inheritdoc cref="KeepAsync"/>
     public Task<string?> SetPasswordAsync(
         MemberEndpoint address,
         string? token,
@@ -164,7 +143,7 @@ sealed class UserClient(MemberClient members)
             cancellation
         );
 
-    /// <inheritdoc cref="KeepAdministratorAsync"/>
+    /// <inheritdoc cref="KeepAsync"/>
     public Task<string?> DeleteAsync(
         MemberEndpoint address,
         string? token,
@@ -175,25 +154,49 @@ sealed class UserClient(MemberClient members)
             async () =>
             {
                 var (client, options) = members.Users(address, token, cancellation);
-                await IgnoringAsync(Unknown, () =>
-                    client.UserDeleteAsync(new AuthUserDeleteRequest { Name = user }, options).ResponseAsync
-                );
+                await IgnoringAsync(Unknown, client.UserDeleteAsync(new() { Name = user }, options));
             },
             cancellation
         );
 
-    /// <inheritdoc cref="KeepAdministratorAsync"/>
-    public Task<string?> EnableAsync(MemberEndpoint address, CancellationToken cancellation) =>
+    /// <summary>Enables authentication with these accounts recreated, and no other user in the role root.</summary>
+    /// <remarks>Until the last call, any client can change users too. Each change advances the auth revision by one,
+    /// so the store is told to enable authentication only at the revision that these changes alone lead to.</remarks>
+    /// <inheritdoc cref="KeepAsync"/>
+    public Task<string?> EnableAsync(
+        MemberEndpoint address,
+        IReadOnlyList<Account> accounts,
+        CancellationToken cancellation
+    ) =>
         MemberClient.ChangeAsync(
             async () =>
             {
                 var (client, options) = members.Users(address, null, cancellation);
-                await client.AuthEnableAsync(new AuthEnableRequest(), options);
+                var status = await client.AuthStatusAsync(new(), options);
+                if (status.Enabled)
+                    return;
+                var revision = status.AuthRevision;
+                foreach (var user in (await client.UserListAsync(new(), options)).Users)
+                {
+                    // A new deadline for each user: there may be thousands.
+                    (_, options) = members.Users(address, null, cancellation);
+                    var changed = accounts.Any(account => account.User == user)
+                        ? await IgnoringAsync(Unknown, client.UserDeleteAsync(new() { Name = user }, options))
+                        : await IgnoringAsync(NotGranted, client.UserRevokeRoleAsync(RevokingRoot(user), options));
+                    revision += changed ? 1u : 0u;
+                }
+                foreach (var account in accounts)
+                {
+                    await client.UserAddAsync(Adding(account), options);
+                    await client.UserGrantRoleAsync(new() { User = account.User, Role = account.Role }, options);
+                    revision += 2;
+                }
+                await client.AuthEnableAsync(new() { IfAuthRevision = revision }, options);
             },
             cancellation
         );
 
-    /// <inheritdoc cref="KeepAdministratorAsync"/>
+    /// <inheritdoc cref="KeepAsync"/>
     public Task<string?> DisableAsync(MemberEndpoint address, string? token, CancellationToken cancellation) =>
         MemberClient.ChangeAsync(
             async () =>
@@ -204,18 +207,25 @@ sealed class UserClient(MemberClient members)
             cancellation
         );
 
-    /// <returns>False when the store refused it with these words: it was so already.</returns>
-    static async Task<bool> IgnoringAsync(string words, Func<Task> call)
+    static AuthUserAddRequest Adding(Account account) =>
+        new()
+        {
+            Name = account.User,
+            Password = account.Password ?? "",
+            Options = new() { NoPassword = account.Password is null },
+        };
+
+    static AuthUserRevokeRoleRequest RevokingRoot(string user) => new() { Name = user, Role = OwnLogin.RootRole };
+
+    /// <returns>False if the store returned this error, which means that there was nothing to change.</returns>
+    static async Task<bool> IgnoringAsync<T>(string error, AsyncUnaryCall<T> call)
     {
         try
         {
-            await call();
+            await call;
             return true;
         }
-        catch (RpcException failure)
-            when (failure.StatusCode == StatusCode.FailedPrecondition
-                && failure.Status.Detail.EndsWith(words, StringComparison.Ordinal)
-            )
+        catch (RpcException failure) when (failure.Status.Detail == error)
         {
             return false;
         }

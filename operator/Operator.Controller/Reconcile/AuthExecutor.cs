@@ -37,15 +37,23 @@ sealed class AuthExecutor(
             return "a Secret with a password is gone";
         return step switch
         {
-            Step.EnableAuth => await users.KeepAdministratorAsync(address, null, UserClient.Root, root, cancellation)
-                ?? await users.KeepAdministratorAsync(address, null, OwnLogin.Operator.User, login, cancellation)
-                ?? await users.EnableAsync(address, cancellation),
+            Step.EnableAuth => await users.EnableAsync(
+                address,
+                [new(UserClient.Root, root, OwnLogin.RootRole), OperatorAccount(login), .. Client(view)],
+                cancellation
+            ),
+            Step.GiveClientRole => await users.KeepAsync(address, token, Client(view).Single(), cancellation),
             Step.GiveAgentsRole => await GiveAgentsAsync(address, token, secrets.Agents, cancellation),
             Step.RestoreLogin => await RestoreAsync(view, address, token, login, cancellation),
             Step.SetRootPassword => await users.SetPasswordAsync(address, token, UserClient.Root, root, cancellation),
             _ => throw new InvalidOperationException($"{step.GetType().Name} is no step about authentication"),
         };
     }
+
+    static Account OperatorAccount(string password) => new(OwnLogin.Operator.User, password, OwnLogin.RootRole);
+
+    static IEnumerable<Account> Client(ClusterView view) =>
+        MemberAuth.ClientUser(view.Cluster) is { } user ? [new(user, Password: null, OwnLogin.ReadWriteRole)] : [];
 
     /// <summary>Two leaders at once, for the moment until one of them learns that it leads no more:
     ///   1. authentication is wanted no more; the one that knows turns it off, and takes its note out of status last;
@@ -96,10 +104,7 @@ sealed class AuthExecutor(
             ? await users.KeepAsync(
                 address,
                 token,
-                OwnLogin.Agents.User,
-                password,
-                OwnLogin.BackupRole,
-                without: OwnLogin.RootRole,
+                new(OwnLogin.Agents.User, password, OwnLogin.BackupRole),
                 cancellation
             )
             : "the Secret with the agents' password is gone";
@@ -112,10 +117,7 @@ sealed class AuthExecutor(
         CancellationToken cancellation
     )
     {
-        if (
-            await users.KeepAdministratorAsync(address, token, OwnLogin.Operator.User, password, cancellation) is
-            { } error
-        )
+        if (await users.KeepAsync(address, token, OperatorAccount(password), cancellation) is { } error)
             return error;
         tokens.Forget(ObjectCache<StoreCluster>.KeyOf(view.Cluster));
         return null;

@@ -131,6 +131,13 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
             IsLoginSecretNew = login is { Secret: var former } && former != secrets.Operator.Uid,
             Root = secrets.Root,
             RootHasPassword = isOn ? await TryRootAsync(cluster, secrets, addresses, cancellation) : null,
+            ClientUserLacksRole =
+                login is not null
+                && addresses is [var first, ..]
+                && MemberAuth.ClientUser(cluster) is { } client
+                && (await users.RolesAsync(first, login.Value.Token, client, cancellation))?.Contains(
+                    OwnLogin.ReadWriteRole
+                ) == false,
             Agents = await ViewAgentsAsync(cluster, secrets.Agents, isOn ? believed : [], cancellation),
         };
     }

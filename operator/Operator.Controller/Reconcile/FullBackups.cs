@@ -40,11 +40,7 @@ sealed class FullBackups(
             return $"the Secrets of the cluster's certificates cannot be read: {unread}";
         if (members.AgentOf(view, member) is not { } address)
             return null;
-        var secrets = await authentication.ReadSecretsAsync(view, cancellation);
-        var login =
-            AgentContainer.LoginOf(pods.First(pod => pod.Metadata.Name == member.Pod)) == OwnLogin.Agents
-                ? secrets?.Agents
-                : secrets?.Operator;
+        var login = (await authentication.ReadSecretsAsync(view, cancellation))?.Agents;
         if (login?.Unread is { } refused)
             return $"the Secret of the agent's login cannot be read: {refused}";
         return await agents.AskForFullAsync(address, member, status.After ?? "", login?.Password, cancellation);

@@ -105,7 +105,8 @@ sealed class ObjectExecutor(KubeApi api, Caches caches, EventRecorder events)
         var shortfall = PodQuota.Shortfall(attempt.Admitted, attempt.Old, limiting, ranges.Value?.Items ?? []);
         var kept = $"pod {attempt.Old.Name()} is not restarted, because its successor would be rejected";
         Decision.Decline? refusal =
-            error is { SaysNothingOfPod: false } ? new(Reason.PodRejected, $"{kept}: {error.Message}")
+            error is { SaysNothingOfPod: false }
+                ? new(Reason.PodRejected, $"{kept} ({ContainerResources.Advice(attempt.Pod.Spec)}): {error.Message}")
             : shortfall is not null ? new(Reason.QuotaExceeded, $"{kept}: {shortfall}")
             : null;
         caches.Trials[ObjectWriter.Key(view, view.Name)] = new PodTrial(attempt.Template, refusal, view.ObservedAt)

@@ -2,8 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Operator.Core;
 
-/// <summary>Its presence turns authentication on, once the cluster has formed; without it, it is turned off
-/// again.</summary>
+/// <summary>Its presence enables authentication, and its removal disables it again.</summary>
 public sealed record AuthSpec
 {
     [JsonPropertyName("rootSecretRef")]

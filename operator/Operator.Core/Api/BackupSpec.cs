@@ -72,8 +72,9 @@ public sealed record BackupSpec
 
     [JsonPropertyName("resources")]
     [Doc(
-        "CPU and memory of the agent in each member's pod. When absent, it requests a tenth of the CPU that"
-            + " the member does, and may have as much memory as the member, or 1Gi where that has no limit."
+        "CPU and memory of the agent in each member's pod. Defaults apply to a resource that has neither a request"
+            + " nor a limit: a tenth of the member's CPU request, a quarter of its CPU limit, a request of 64Mi, and"
+            + " its memory limit (without one, its memory request or 512Mi, whichever is more)."
     )]
     public ResourcesSpec? Resources { get; init; }
 

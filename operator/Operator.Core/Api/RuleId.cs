@@ -29,6 +29,7 @@ public enum RuleId
     Leave,
     Leftover,
     LeftoverCertificates,
+    Login,
     MemberServices,
     Monitoring,
     Network,

@@ -37,7 +37,10 @@ public sealed record ServerSpec
     public Quantity? Quota { get; init; }
 
     [JsonPropertyName("autoCompaction")]
-    [Doc("Old revisions are forgotten by themselves; they are kept for ever when absent.")]
+    [Doc(
+        "Automatic compaction. By default, one hour of history is kept, or twice backup.deltaIntervalSeconds if"
+            + " that is longer."
+    )]
     public AutoCompactionSpec? AutoCompaction { get; init; }
 
     [JsonPropertyName("snapshotCatchUpEntries")]
@@ -73,11 +76,16 @@ public sealed record ServerSpec
 }
 
 [Cel(
-    "has(self.retainSeconds) != has(self.retainRevisions)",
-    "server.autoCompaction has one of retainSeconds and retainRevisions"
+    "[has(self.disabled) && self.disabled, has(self.retainSeconds), has(self.retainRevisions)]"
+        + ".filter(given, given).size() <= 1",
+    "server.autoCompaction takes only one of disabled, retainSeconds and retainRevisions"
 )]
 public sealed record AutoCompactionSpec
 {
+    [JsonPropertyName("disabled")]
+    [Doc("Keep all history until a client compacts it. Without such a client, the quota fills up.")]
+    public bool Disabled { get; init; }
+
     [JsonPropertyName("retainSeconds")]
     [Doc("The history of so many seconds is kept, such as 3600.")]
     [Range(1, Lifetime.SecondsMost)]

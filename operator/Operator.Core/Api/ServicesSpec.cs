@@ -14,6 +14,13 @@ public sealed record ServicesSpec
             + " that follow the member list. None when absent."
     )]
     public MemberServicesSpec? Members { get; init; }
+
+    [JsonPropertyName("allowUnauthenticated")]
+    [Doc(
+        "Allow NodePort and LoadBalancer Services without tls.client.mode Mutual or auth. Anyone who reaches them"
+            + " can read and write all data."
+    )]
+    public bool AllowUnauthenticated { get; init; }
 }
 
 public sealed record MemberServicesSpec

@@ -10,6 +10,14 @@ namespace Operator.Core;
         + " oldSelf.image)",
     "version does nothing beside an image with a tag or digest of its own: leave one of them out"
 )]
+[Cel(
+    "self.tls.client.mode == 'Mutual' || has(self.auth) || !has(self.services)"
+        + " || (has(self.services.allowUnauthenticated) && self.services.allowUnauthenticated)"
+        + " || !(has(self.services.members) || (has(self.services.client) && has(self.services.client.type)"
+        + " && self.services.client.type != 'ClusterIP'))",
+    "a NodePort or LoadBalancer Service would expose all data without authentication: set tls.client.mode to Mutual,"
+        + " add auth, or set services.allowUnauthenticated to true"
+)]
 public sealed record StoreClusterSpec
 {
     [JsonPropertyName("version")]
@@ -67,7 +75,10 @@ public sealed record StoreClusterSpec
     public StorageSpec Storage { get; init; } = new();
 
     [JsonPropertyName("resources")]
-    [Doc("CPU and memory of each member.")]
+    [Doc(
+        "CPU and memory of each member. Defaults apply to a resource that has neither a request nor a limit:"
+            + " requests of cpu 100m and memory 256Mi, and limits of cpu 1 and memory 512Mi."
+    )]
     public ResourcesSpec? Resources { get; init; }
 
     [JsonPropertyName("server")]
@@ -75,7 +86,10 @@ public sealed record StoreClusterSpec
     public ServerSpec? Server { get; init; }
 
     [JsonPropertyName("auth")]
-    [Doc("Who may do what. Users and roles beside root are made with etcdctl.")]
+    [Doc(
+        "Enables authentication. Members reject clients until it is on. Adding or removing it restarts them one"
+            + " by one. Create more users and roles with etcdctl."
+    )]
     public AuthSpec? Auth { get; init; }
 
     [JsonPropertyName("tls")]

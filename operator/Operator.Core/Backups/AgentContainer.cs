@@ -9,9 +9,6 @@ public static class AgentContainer
 {
     public const string Name = "backup-agent";
 
-    /// <summary>The member's share of processor time for each of the agent's.</summary>
-    const int MemberShares = 10;
-
     const string Pod = "POD_NAME",
         Login = "backup-login",
         LoginFolder = "/etc/store/backup-login";
@@ -69,7 +66,7 @@ public static class AgentContainer
                     Protocol = "TCP",
                 },
             ],
-            Resources = ResourcesOf(cluster.Spec.Resources, backup.Resources),
+            Resources = ContainerResources.Agent(cluster.Spec),
             LivenessProbe = new V1Probe
             {
                 HttpGet = new V1HTTPGetAction
@@ -126,17 +123,6 @@ public static class AgentContainer
     }
 
     /// <summary>
-    /// Whom its agent logs in as; null where it need not. One from before agents had a login of their own has the
-    /// operator's, until its member is restarted.
-    /// </summary>
-    public static OwnLogin? LoginOf(V1Pod pod)
-    {
-        var secret = pod.Spec?.Volumes?.FirstOrDefault(volume => volume.Name == Login)?.Secret?.SecretName;
-        var cluster = pod.Metadata.Labels?.TryGetValue(Labels.Cluster, out var name) == true ? name : "";
-        return OwnLogin.All.FirstOrDefault(login => login.SecretOf(cluster) == secret);
-    }
-
-    /// <summary>
     /// Where its agent was told to keep backups, written as agents write it; null where its pod does not say. The
     /// agent's own word is not taken: once somebody has taken it over, it may name any other location.
     /// </summary>
@@ -151,34 +137,6 @@ public static class AgentContainer
         return location?.Split("://") is [_, var bucket] && !bucket.Contains('/') ? $"{location}/" : location;
     }
 
-    /// <summary>
-    /// Where nothing is said of the agent's, a tenth of its member's processor: containers get processor time by their
-    /// requests when there is too little of it, and one without is as good as out of it, so that backups would fall
-    /// behind on a busy node. No limit: what is idle may be used. Memory has one, as much as the member's: an agent
-    /// that fails must not take the node's from others.
-    /// </summary>
-    static V1ResourceRequirements? ResourcesOf(ResourcesSpec? member, ResourcesSpec? agent)
-    {
-        if (agent is not null)
-            return MemberStatefulSet.Resources(agent);
-        var requests = new Dictionary<string, ResourceQuantity>();
-        // A limit without a request is taken for the request by Kubernetes, too.
-        if ((Processor(member?.Requests) ?? Processor(member?.Limits)) is { } cores)
-            requests["cpu"] = new($"{(long)Math.Ceiling(cores * 1000 / MemberShares)}m");
-        requests["memory"] = new("64Mi");
-        return new V1ResourceRequirements
-        {
-            Requests = requests,
-            Limits = new Dictionary<string, ResourceQuantity>
-            {
-                ["memory"] =
-                    member?.Limits?.TryGetValue("memory", out var memory) == true
-                        ? memory.ToResourceQuantity()
-                        : new("1Gi"),
-            },
-        };
-    }
-
     /// <summary>Where nothing is said of it, twice what unfinished backups and drills of a store at its quota
     /// need.</summary>
     static long ScratchBytes(StoreClusterSpec spec) =>
@@ -189,11 +147,6 @@ public static class AgentContainer
                     ?? 16L << 30,
                 long.MaxValue / 2
             );
-
-    static decimal? Processor(IReadOnlyDictionary<string, Quantity>? quantities) =>
-        quantities is not null && quantities.TryGetValue("cpu", out var cores)
-            ? cores.ToResourceQuantity().ToDecimal()
-            : null;
 
     /// <summary>What an agent said, for people.</summary>
     internal static string Words(BackupSpec backup, AgentFailure failure) =>

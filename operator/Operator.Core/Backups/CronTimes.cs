@@ -35,7 +35,7 @@ public sealed record CronTimes(IReadOnlyList<CronExpression> Expressions, TimeZo
         {
             return (
                 null,
-                $"{field} is \"{text}\": {wrong.Message.Split(". ", 2)[^1].TrimEnd('.')}; write minute, hour,"
+                $"{field} is \"{text}\": {wrong.Message.TrimEnd('.')}; write minute, hour,"
                     + " day of month, month and day of week, such as 0 2 * * *"
             );
         }

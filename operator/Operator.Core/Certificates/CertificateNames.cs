@@ -59,6 +59,9 @@ public static class CertificateNames
         return $"{name[..Math.Min(name.Length, 47)]}.{hash[..16]}";
     }
 
+    internal static string ClientUser(StoreCluster cluster) =>
+        User(cluster, $"{cluster.Metadata.Name}-client", isOperator: false);
+
     /// <summary>Every name that somebody may dial a member by. The domain is cluster.local nearly everywhere; where it
     /// is not, the shorter names do.</summary>
     public static IReadOnlyList<string> Of(ClusterView view, MemberName member, TlsSide side)

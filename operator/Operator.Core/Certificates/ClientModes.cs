@@ -57,12 +57,7 @@ public static class ClientModes
     }
 
     /// <summary>The modes that members run, or would run if their pods were recreated.</summary>
-    public static IEnumerable<string> Running(ClusterView view) =>
-        view
-            .Pods.Select(pod => pod.Spec)
-            .Concat(view.StatefulSets.Select(set => set.Spec?.Template?.Spec))
-            .Select(Of)
-            .OfType<string>();
+    public static IEnumerable<string> Running(ClusterView view) => view.MemberPodSpecs.Select(Of).OfType<string>();
 
     /// <summary>The spec from which members can be restarted now.</summary>
     internal static StoreClusterSpec Compatible(StoreClusterSpec spec, ClusterView view) =>

@@ -33,7 +33,7 @@ public sealed record WantedCertificate(
             yield return new WantedCertificate(
                 side,
                 CertificateNames.Applications(cluster.Metadata.Name),
-                CertificateNames.User(cluster, $"{cluster.Metadata.Name}-client", isOperator: false),
+                CertificateNames.ClientUser(cluster),
                 [],
                 Member: null
             );

@@ -6,7 +6,9 @@ namespace Operator.Core;
 /// it may not.</summary>
 public static class ClientService
 {
-    public static V1Service Build(StoreCluster cluster) =>
+    public static V1Service Build(StoreCluster cluster) => Build(cluster, cluster.Spec.Services.Client);
+
+    public static V1Service Build(StoreCluster cluster, ClientServiceSpec spec) =>
         AppliedMark.Stamp(
             cluster,
             new V1Service
@@ -17,20 +19,17 @@ public static class ClientService
                 {
                     Name = Names.ClientService(cluster.Metadata.Name),
                     NamespaceProperty = cluster.Metadata.NamespaceProperty,
-                    Labels = UserLabels.Under(
-                        Labels.OfCluster(cluster.Metadata.Name),
-                        cluster.Spec.Services.Client.Labels
-                    ),
-                    Annotations = UserLabels.Of(cluster.Spec.Services.Client.Annotations),
+                    Labels = UserLabels.Under(Labels.OfCluster(cluster.Metadata.Name), spec.Labels),
+                    Annotations = UserLabels.Of(spec.Annotations),
                     OwnerReferences = [Labels.Owner(cluster)],
                 },
                 Spec = new V1ServiceSpec
                 {
-                    Type = cluster.Spec.Services.Client.Type,
-                    IpFamilyPolicy = cluster.Spec.Services.Client.IpFamilyPolicy,
-                    LoadBalancerSourceRanges = cluster.Spec.Services.Client.LoadBalancerSourceRanges?.ToList(),
-                    LoadBalancerClass = cluster.Spec.Services.Client.LoadBalancerClass,
-                    ExternalTrafficPolicy = cluster.Spec.Services.Client.ExternalTrafficPolicy,
+                    Type = spec.Type,
+                    IpFamilyPolicy = spec.IpFamilyPolicy,
+                    LoadBalancerSourceRanges = spec.LoadBalancerSourceRanges?.ToList(),
+                    LoadBalancerClass = spec.LoadBalancerClass,
+                    ExternalTrafficPolicy = spec.ExternalTrafficPolicy,
                     Selector = Labels.Selector(cluster.Metadata.Name),
                     Ports =
                     [

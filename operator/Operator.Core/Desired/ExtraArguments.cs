@@ -11,6 +11,7 @@ static class ExtraArguments
     /// </summary>
     internal static readonly IReadOnlyDictionary<string, string?> Taken = new Dictionary<string, string?>
     {
+        ["auth-setup-password"] = "spec.auth",
         ["auto-compaction-"] = "spec.server.autoCompaction",
         ["auto-tls"] = "spec.tls.client",
         ["advertise-"] = "spec.services.members",
@@ -35,6 +36,7 @@ static class ExtraArguments
         ["peer-"] = "spec.tls.peer",
         ["proxy"] = null,
         ["quota-backend-bytes"] = "spec.server.quota",
+        ["require-auth"] = "spec.auth",
         ["snapshot-catchup-entries"] = "spec.server.snapshotCatchUpEntries",
         ["trusted-ca-file"] = "spec.tls.client",
         ["unsafe-"] = null,

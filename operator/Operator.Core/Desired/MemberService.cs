@@ -53,7 +53,7 @@ static class MemberService
                 )
                 .Select(member => member.Name)
                 .ToList();
-        var missing = members.Select(member => ObjectRules.Keep(Build(view.Cluster, member), view.Services)?.Step);
+        var missing = members.Select(member => ObjectRules.Keep(Build(view, member), view.Services)?.Step);
         if (view.First(missing.OfType<Step>()) is { } apply)
             return apply;
         if (
@@ -72,8 +72,11 @@ static class MemberService
         return view.Formed ? decline : new Decision.Halt(decline.Reason, decline.Message);
     }
 
-    static V1Service Build(StoreCluster cluster, MemberName member)
+    static V1Service Build(ClusterView view, MemberName member)
     {
+        var cluster = view.Cluster;
+        // A member needs the Service's address before it restarts, so a Service that must wait selects no pod.
+        var selected = Exposure.IsAllowed(view) ? member.ToString() : "awaiting-authentication";
         var spec = cluster.Spec.Services.Members!;
         var labels = Labels.OfMember(member);
         return AppliedMark.Stamp(
@@ -93,7 +96,7 @@ static class MemberService
                 Spec = new V1ServiceSpec
                 {
                     Type = spec.Type,
-                    Selector = new Dictionary<string, string> { [Labels.Member] = member.ToString() },
+                    Selector = new Dictionary<string, string> { [Labels.Member] = selected },
                     Ports =
                     [
                         new V1ServicePort

@@ -43,6 +43,7 @@ public static class MemberStatefulSet
             // Velero can restore members into another namespace, where they start before the operator reconciles them.
             // Their logs contain the old peer URLs, so the pod supplies its own namespace.
             FieldVariable.Of("STORE_PEER_NAMESPACE", "metadata.namespace"),
+            .. MemberAuth.Variables(cluster),
             .. pod.Containers[0].Env ?? [],
         ];
         if (RestoreContainer.Build(cluster, member, ticket, clusterToken, image, platform ?? new()) is { } restore)
@@ -191,7 +192,12 @@ public static class MemberStatefulSet
             Image = image,
             ImagePullPolicy = cluster.Spec.ImagePullPolicy,
             Command = ["/app/store"],
-            Args = [.. ServerArguments.Of(cluster.Spec, cluster.SmallestVolume), .. MemberTls.Arguments(cluster)],
+            Args =
+            [
+                .. ServerArguments.Of(cluster.Spec, cluster.SmallestVolume),
+                .. MemberTls.Arguments(cluster),
+                .. MemberAuth.Arguments(cluster.Spec),
+            ],
             // The store's last words reach status.members without a look into its log.
             TerminationMessagePolicy = "FallbackToLogsOnError",
             Ports =
@@ -215,7 +221,7 @@ public static class MemberStatefulSet
                     Protocol = "TCP",
                 },
             ],
-            Resources = Resources(cluster.Spec.Resources),
+            Resources = ContainerResources.Store(cluster.Spec),
             // Startup: five minutes, for a log to be replayed. Liveness asks only whether the process turns over, never
             // for a quorum: restarting members of a cluster that has lost its quorum makes it worse.
             // The initial delays cover a normal start, for which each failed probe would be a Warning event.
@@ -281,20 +287,6 @@ public static class MemberStatefulSet
             FailureThreshold = failureThreshold,
             TimeoutSeconds = 5,
         };
-
-    internal static V1ResourceRequirements? Resources(ResourcesSpec? resources) =>
-        resources is null
-            ? null
-            : new V1ResourceRequirements
-            {
-                Requests = Quantities(resources.Requests),
-                Limits = Quantities(resources.Limits),
-            };
-
-    static Dictionary<string, ResourceQuantity>? Quantities(IReadOnlyDictionary<string, Quantity>? quantities) =>
-        quantities
-            ?.OrderBy(pair => pair.Key, StringComparer.Ordinal)
-            .ToDictionary(pair => pair.Key, pair => pair.Value.ToResourceQuantity());
 
     static V1PersistentVolumeClaim Claim(
         StoreCluster cluster,

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using k8s.Models;
 
 namespace Operator.Core;
@@ -6,6 +8,12 @@ namespace Operator.Core;
 public sealed record OwnLogin
 {
     public const string Key = "password";
+
+    /// <summary>The only key of the operator's Secret that members receive; see <see cref="MemberAuth"/>.</summary>
+    public const string SetupKey = "setup-password";
+
+    /// <summary>Built into the store: read and write all keys, and compact, as kube-apiserver does.</summary>
+    public const string ReadWriteRole = "store:readwrite";
 
     /// <summary>Of the store: whoever has it may take copies of everything and do nothing else.</summary>
     public const string BackupRole = "store:backup";
@@ -33,13 +41,10 @@ public sealed record OwnLogin
 
     public V1Secret Build(StoreCluster cluster, string password)
     {
-        var secret = OwnedSecret.Build(
-            cluster,
-            SecretOf(cluster.Metadata.Name),
-            "Opaque",
-            version: null,
-            new() { ["username"] = User, [Key] = password }
-        );
+        var data = new Dictionary<string, string?> { ["username"] = User, [Key] = password };
+        if (this == Operator)
+            data[SetupKey] = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(password)));
+        var secret = OwnedSecret.Build(cluster, SecretOf(cluster.Metadata.Name), "Opaque", version: null, data);
         secret.Immutable = true;
         return secret;
     }

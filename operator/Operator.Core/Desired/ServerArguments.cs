@@ -23,8 +23,7 @@ static class ServerArguments
         }
 
         Add("quota-backend-bytes", Quota(spec, held));
-        if (spec.Server is not { } server)
-            return arguments;
+        var server = spec.Server ?? new();
         Add("heartbeat-interval", server.HeartbeatIntervalMs);
         Add("election-timeout", server.ElectionTimeoutMs);
         if (server.AutoCompaction is { RetainRevisions: { } revisions })
@@ -32,10 +31,10 @@ static class ServerArguments
             Add("auto-compaction-mode", "revision");
             Add("auto-compaction-retention", revisions);
         }
-        else if (server.AutoCompaction?.RetainSeconds is { } seconds)
+        else if (server.AutoCompaction is not { Disabled: true })
         {
             Add("auto-compaction-mode", "periodic");
-            Add("auto-compaction-retention", Lifetime.Words(seconds));
+            Add("auto-compaction-retention", Lifetime.Words(server.AutoCompaction?.RetainSeconds ?? Retention(spec)));
         }
 
         Add("snapshot-catchup-entries", server.SnapshotCatchUpEntries);
@@ -45,6 +44,10 @@ static class ServerArguments
         arguments.AddRange(server.ExtraArgs ?? []);
         return arguments;
     }
+
+    /// <summary>An hour is far behind kube-apiserver, which compacts every five minutes. History must also outlast the
+    /// interval of incremental backups, or point-in-time recovery would have gaps.</summary>
+    static int Retention(StoreClusterSpec spec) => Math.Max(3600, 2 * (spec.Backup?.DeltaIntervalSeconds ?? 0));
 
     /// <summary>As the spec says, as far as it fits into the volumes that are there: they may have yet to grow, or
     /// cannot. Else half of a volume that is too small for the store's own quota: its disk would be full before the

@@ -54,7 +54,7 @@ public static class EtcdCopyContainer
                 FieldVariable.Of("POD_UID", "metadata.uid"),
             ],
             TerminationMessagePolicy = "FallbackToLogsOnError",
-            Resources = MemberStatefulSet.Resources(cluster.Spec.Resources),
+            Resources = ContainerResources.Store(cluster.Spec),
             SecurityContext = MemberStatefulSet.Restricted(),
             VolumeMounts =
             [

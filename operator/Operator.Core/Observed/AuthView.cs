@@ -48,6 +48,9 @@ public sealed record AuthView
     /// does not say so already.</summary>
     public bool? RootHasPassword { get; init; }
 
+    /// <summary>A member reports that <see cref="MemberAuth.ClientUser"/> is missing or lacks its role.</summary>
+    public bool ClientUserLacksRole { get; init; }
+
     public AgentsAccess Agents { get; init; } = new();
 
     /// <summary>What most members say.</summary>

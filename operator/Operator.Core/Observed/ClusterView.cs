@@ -154,6 +154,10 @@ public sealed record ClusterView
     public bool Formed => Status.FormedAt is not null;
     public int Epoch => Status.Epoch ?? 1;
 
+    /// <summary>What members run, and what they would run if their pods were recreated.</summary>
+    public IEnumerable<V1PodSpec?> MemberPodSpecs =>
+        Pods.Select(pod => pod.Spec).Concat(StatefulSets.Select(set => set.Spec?.Template?.Spec));
+
     /// <summary>Whether it was a member before the last StoreRestore. False for a name that is no member's.</summary>
     public bool IsRetired(MemberName? name) =>
         name is { Number: var number } && number <= Status.Restoration?.RetiredThrough;

@@ -41,7 +41,8 @@ public sealed record MemberReport(
 {
     public string Version { get; init; } = BoundedText.Of(Version, most: 64);
 
-    public IReadOnlyList<string> Errors { get; init; } = [];
+    /// <summary>The active alarms of the whole cluster.</summary>
+    public IReadOnlyList<Alarm> Alarms { get; init; } = [];
 
     /// <summary>The newest revision that it has given out.</summary>
     public long Revision { get; init; }
@@ -71,3 +72,7 @@ public sealed record MemberReport(
     /// <summary>Zero when there is none.</summary>
     public long QuotaBytes { get; init; }
 }
+
+/// <param name="Kind"><see cref="Reason.NoSpace"/> or <see cref="Reason.Corrupt"/>.</param>
+/// <param name="MemberId">Zero if it concerns all members.</param>
+public sealed record Alarm(Reason Kind, ulong MemberId);

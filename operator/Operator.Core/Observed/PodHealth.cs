@@ -23,19 +23,6 @@ public readonly record struct Health(MemberState State, Reason Reason = default,
 /// <summary>What the kubelet and the scheduler say about a member's pod, in the words that go to status.</summary>
 public static class PodHealth
 {
-    /// <summary>What the store says when it is sealed (<see cref="Ticket"/>) and finds nothing on its disk.</summary>
-    const string DiskLostWords = "its disk is empty";
-
-    /// <summary>What the store advises when files that it needs are damaged.</summary>
-    static readonly IReadOnlyList<string> DamagedWords =
-    [
-        "empty its data directory and add it again",
-        "or replace this member",
-    ];
-
-    /// <summary>How often it has to say so: a disk may fail to answer for a moment.</summary>
-    const int DamagedStarts = 3;
-
     static readonly HashSet<string> ImageReasons =
     [
         "ErrImagePull",
@@ -84,32 +71,14 @@ public static class PodHealth
         if (pod.Metadata.DeletionTimestamp is not null)
             return new Health(MemberState.NotReady, Reason.PodTerminating, $"pod {member.Pod} is being deleted");
         var container = pod.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == "store");
-        if (LastWords(container)?.Contains(DiskLostWords, StringComparison.Ordinal) == true)
-        {
-            return new Health(
-                MemberState.Failed,
-                Reason.DiskLost,
-                $"pod {member.Pod}: its disk is empty though {member} has been a member before"
-            );
-        }
-
-        if (
-            container is { RestartCount: >= DamagedStarts }
-            && LastWords(container) is { } words
-            && DamagedWords.Any(damaged => words.Contains(damaged, StringComparison.Ordinal))
-        )
-            return new Health(
-                MemberState.Failed,
-                Reason.DiskDamaged,
-                $"pod {member.Pod}: files of {member} are damaged. A new member takes its place if the others"
-                    + $" are a quorum without it{Tail(words)}"
-            );
+        if (StoreExit.DataLoss(container, member) is { } lost)
+            return lost;
         if ((OfRestore(pod, member) ?? OfEtcdCopy(pod, member)) is { } beginning)
             return beginning;
         if (container?.State?.Waiting is { Reason: { } waiting } wait && !NormalWaits.Contains(waiting))
             return OfWaiting(pod, member, container, wait);
         if (container?.State?.Terminated is { } ended)
-            return new Health(MemberState.Failed, Reason.Exited, $"{Exited(member, ended)}{Tail(ended.Message)}");
+            return new Health(MemberState.Failed, Reason.Exited, StoreExit.Describe(ended, member));
         if (Conditions.Find(pod, "PodScheduled") is { Status: "False" } unscheduled)
             return new Health(
                 MemberState.Starting,
@@ -205,11 +174,7 @@ public static class PodHealth
         }
 
         return wait.Reason == "CrashLoopBackOff" && container.LastState?.Terminated is { } ended
-            ? new Health(
-                MemberState.Failed,
-                Reason.CrashLooping,
-                $"{Exited(member, ended)}{Tail(ended.Message)}; see kubectl logs {member.Pod}"
-            )
+            ? StoreExit.CrashLoop(ended, member)
             : new Health(
                 MemberState.Failed,
                 Reason.ContainerFailed,
@@ -217,74 +182,36 @@ public static class PodHealth
             );
     }
 
-    /// <summary>What the kubelet says by turns while nothing comes of it, one attempt after the other, is kept as it
-    /// was said first: it names the cause, and status is not written again and again for it. An image that cannot be
-    /// pulled: between two attempts many a kubelet says only that it waits. A crash loop: for a moment the container
-    /// runs, then it has exited, then it waits, and each time it has other words for the time of day.</summary>
-    /// <param name="before">The member's status so far.</param>
-    public static Health KeepCause(Health health, V1Pod? pod, MemberName member, MemberStatus? before, DateTime now) =>
-        (before?.Reason, health.Reason) switch
+    /// <summary>The kubelet cycles through states while it retries: ErrImagePull names the cause and ImagePullBackOff
+    /// may not, and a crashing container runs, exits and waits. Status stays the same throughout.</summary>
+    /// <param name="before">The member's previous status.</param>
+    public static Health KeepCause(Health health, V1Pod? pod, MemberName member, MemberStatus? before, DateTime now)
+    {
+        var store = pod?.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == "store");
+        return (before?.Reason, health.Reason) switch
         {
-            (Reason.ImagePullFailed, Reason.ImagePullFailed)
-                when before.Message!.StartsWith(PullFailed(pod!, member), StringComparison.Ordinal)
-                    && pod!.Status.ContainerStatuses.Any(container =>
-                        container.State?.Waiting?.Reason == "ImagePullBackOff"
-                    ) => health with
-            {
-                Message = before.Message,
-            },
-            (Reason.CrashLooping, Reason.CrashLooping) => SaysTheSame(before.Message!, health.Message)
-                ? health with
+            (Reason.ImagePullFailed, Reason.ImagePullFailed) when store?.State?.Waiting?.Reason == "ImagePullBackOff" =>
+                health with
                 {
                     Message = before.Message!,
-                }
-                : health,
+                },
             (Reason.CrashLooping, Reason.Exited or Reason.Starting or Reason.ReadinessFailed)
-                when IsNextAttempt(pod!, member, before.Message!, now) => new Health(
-                MemberState.Failed,
-                Reason.CrashLooping,
-                before.Message!
-            ),
+                when (store?.State?.Terminated ?? store?.LastState?.Terminated) is { } exit
+                    && !(now - store!.State?.Running?.StartedAt >= StuckAfter) => StoreExit.CrashLoop(exit, member),
             _ => health,
         };
-
-    /// <summary>Whether the container of the pod that looped has ended once more, or was started too recently for
-    /// anybody to say that it will not.</summary>
-    static bool IsNextAttempt(V1Pod pod, MemberName member, string said, DateTime now)
-    {
-        var container = pod.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == "store");
-        if (
-            (container?.State?.Terminated ?? container?.LastState?.Terminated) is not { } ended
-            || !said.StartsWith(Exited(member, ended), StringComparison.Ordinal)
-        )
-            return false;
-        return container!.State?.Running is not { StartedAt: { } since } || now - since < StuckAfter;
     }
 
-    static string Exited(MemberName member, V1ContainerStateTerminated ended) =>
-        $"pod {member.Pod}: the store {Ended(ended, "spec.resources")}";
-
     /// <param name="resources">The field that limits its memory.</param>
-    static string Ended(V1ContainerStateTerminated ended, string resources) =>
+    internal static string Ended(V1ContainerStateTerminated ended, string resources) =>
         ended.Reason == "OOMKilled"
             ? $"was ended for lack of memory (OOMKilled); raise {resources}.limits.memory"
             : $"exited with code {ended.ExitCode}";
-
-    /// <summary>Apart from times, counts and addresses.</summary>
-    static bool SaysTheSame(string before, string now) =>
-        before
-            .Where(letter => !char.IsAsciiDigit(letter))
-            .SequenceEqual(now.Where(letter => !char.IsAsciiDigit(letter)));
 
     /// <summary>The status's image may be empty until the image is there; the spec's is what was asked for.</summary>
     static string PullFailed(V1Pod pod, MemberName member) =>
         $"pod {member.Pod}: image"
         + $" \"{pod.Spec?.Containers?.FirstOrDefault(spec => spec.Name == "store")?.Image}\" cannot be pulled";
-
-    /// <summary>Of a store that does not run, what it said at its end.</summary>
-    static string? LastWords(V1ContainerStatus? container) =>
-        container?.State?.Terminated?.Message
-        ?? (container?.State?.Waiting is null ? null : container.LastState?.Terminated?.Message);
 
     /// <summary>An empty disk mostly means that somebody deleted the claim: then it is younger than the
     /// member.</summary>
@@ -317,16 +244,7 @@ public static class PodHealth
             _ => pod.Metadata.CreationTimestamp,
         };
 
-    /// <summary>A termination message may be the end of the log. Its last line that is more than news says why, or the
-    /// last one.</summary>
-    static string Tail(string? text)
-    {
-        if (string.IsNullOrWhiteSpace(text))
-            return "";
-        var lines = text.Trim().Split('\n');
-        return ": "
-            + (
-                lines.LastOrDefault(line => !line.Contains("\"level\":\"info\"", StringComparison.Ordinal)) ?? lines[^1]
-            );
-    }
+    /// <summary>A termination message may be the end of a log. Only its last line is quoted.</summary>
+    internal static string Tail(string? text) =>
+        string.IsNullOrWhiteSpace(text) ? "" : $": {text.Trim().Split('\n')[^1]}";
 }

@@ -54,21 +54,9 @@ public sealed record RootSecret(string? Version, Reason Reason = default, string
         new(
             null,
             Reason.RootSecretUnreadable,
-            $"the operator cannot read Secret {wanted.Name}; in namespace {@namespace} it needs the right to"
-                + " read and write Secrets. Give it: kubectl create rolebinding store-operator-secrets -n"
-                + $" {@namespace} --clusterrole=store-operator-secrets"
-                + $" --serviceaccount={AccountIn(error)}, or name the namespace in the chart's"
-                + $" rbac.secretNamespaces: {error}"
+            $"the operator cannot read Secret {wanted.Name}; add {@namespace} to the chart's rbac.secretNamespaces, or"
+                + $" bind the ClusterRole store-operator-secrets to the operator's ServiceAccount there: {error}"
         );
-
-    /// <summary>The operator's own ServiceAccount, with its namespace: Kubernetes names whom it refuses.</summary>
-    static string AccountIn(string error)
-    {
-        const string Before = "system:serviceaccount:";
-        var start = error.IndexOf(Before, StringComparison.Ordinal);
-        var end = start < 0 ? -1 : error.IndexOfAny(['"', '\\', ' '], start);
-        return end < 0 ? "NAMESPACE-OF-THE-OPERATOR:store-operator" : error[(start + Before.Length)..end];
-    }
 
     /// <summary>Null for what is no text of one line: a file's last line break is in a password by accident, and nobody
     /// could tell why it is refused.</summary>

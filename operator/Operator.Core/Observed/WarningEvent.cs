@@ -43,8 +43,8 @@ public sealed record WarningEvent(string Uid, string EventReason, string Message
         {
             Reason.PodMissing when Of(all, set, "FailedCreate") is { } said => new Health(
                 MemberState.Failed,
-                said.Contains("exceeded quota", StringComparison.Ordinal) ? Reason.QuotaExceeded : Reason.PodRejected,
-                $"StatefulSet {member} cannot make pod {member.Pod}: {said}"
+                Reason.PodRejected,
+                $"pod {member.Pod} is rejected ({ContainerResources.Advice(set.Spec.Template.Spec)}): {said}"
             ),
             Reason.Unschedulable
             or Reason.Starting
@@ -64,12 +64,10 @@ public sealed record WarningEvent(string Uid, string EventReason, string Message
             _ => health,
         };
 
-    /// <summary>The kubelet says "secret X not found" and "timed out waiting" by turns: the first names the
-    /// cause.</summary>
+    /// <summary>Sorted, so that status does not alternate between several warnings.</summary>
     static string? Of(IReadOnlyList<WarningEvent> all, k8s.IKubernetesObject<V1ObjectMeta> item, string reason) =>
         all.Where(warning => warning.Uid == item.Metadata.Uid && warning.EventReason == reason)
-            .OrderByDescending(warning => warning.Message.Contains("not found", StringComparison.Ordinal))
-            .ThenBy(warning => warning.Message, StringComparer.Ordinal)
+            .OrderBy(warning => warning.Message, StringComparer.Ordinal)
             .FirstOrDefault()
             ?.Message.Trim();
 }

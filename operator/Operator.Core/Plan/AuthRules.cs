@@ -3,17 +3,31 @@ namespace Operator.Core;
 /// <summary>Turning authentication on and off, and keeping root's password what the Secret says.</summary>
 static class AuthRules
 {
+    /// <summary>Members need the operator's Secret to start (<see cref="MemberAuth"/>), so it precedes them. Before
+    /// that, status records that the operator manages authentication.</summary>
+    public static Decision Prepare(Diagnosis diagnosis) =>
+        diagnosis.View switch
+        {
+            { Spec.WantsAuth: false } or { Auth: null } => Decision.NothingToDo,
+            { Auth.LoginSecretUnread: { } error } view => view.Formed
+                ? Decision.NothingToDo
+                : new Decision.Halt(Reason.LoginSecretUnreadable, Unread(view, error)),
+            { Status.Auth: null } => new Decision.Act(new Step.TakeAuth()),
+            { Auth.LoginSecretUid: null } => new Decision.Act(new Step.CreateLogin(OwnLogin.Operator)),
+            _ => Decision.NothingToDo,
+        };
+
     /// <summary>
     /// On, once the cluster has formed:
-    ///   1. status says that authentication is the operator's doing;
-    ///   2. the operator has a Secret with a password of its own;
-    ///   3. users and passwords are set and authentication is turned on, in one step: it can be repeated while it is
-    ///      off, and nobody can be locked out by it;
+    ///   1. status records that the operator manages authentication;
+    ///   2. users are created and authentication is enabled, in one step that can be repeated;
+    ///   3. the user of the client certificate keeps its role;
     ///   4. root is let in with the Secret's password, and status says which version of the Secret that was. When there
     ///      is a later one, its password is tried, set if it is refused, and tried again: no hash of a password is kept
     ///      anywhere, and after a crash the trial tells what had happened.
     ///   5. backup agents have a login of their own (<see cref="KeepAgents"/>).
-    /// Off again: turned off, the operator's users and Secrets deleted, and the note in status last.
+    /// Off again, once no member requires it: turned off, the operator's users and Secrets deleted, and the
+    /// note in status last.
     /// </summary>
     public static Decision Keep(Diagnosis diagnosis)
     {
@@ -23,67 +37,54 @@ static class AuthRules
             return auth.Refused
                 ? new Decision.Halt(Reason.LockedOut, Locked(diagnosis.View, auth))
                 : Decision.NothingToDo;
-        if (KeepLogin(diagnosis.View, auth) is { } keep)
-            return keep;
+        // Before root's Secret is checked: if all Secrets were deleted, only the current session can set the passwords.
+        if (
+            diagnosis.View.Spec.WantsAuth
+            && auth is { LoggedInAs: LoginUser.Operator, IsLoginSecretNew: true, LoginSecretUid: not null }
+        )
+            return new Decision.Act(new Step.RenewLogin());
         if (Unusable(diagnosis.View, auth) is { } decline)
             return decline;
         return diagnosis.View.Spec.WantsAuth ? TurnOn(diagnosis.View, auth) : TurnOff(diagnosis.View, auth);
     }
 
-    /// <summary>
-    /// While it is logged in, the operator gives itself another password, whatever is wrong with root's Secret:
-    ///   1. somebody deletes all Secrets;
-    ///   2. root's is made again, with another password;
-    ///   3. without a session nobody could tell the members either of the new passwords.
-    /// </summary>
-    static Decision.Act? KeepLogin(ClusterView view, AuthView auth)
-    {
-        if (
-            !view.Spec.WantsAuth
-            || view.Status.Auth is null
-            || auth is not { LoggedInAs: LoginUser.Operator, LoginSecretUnread: null }
-        )
-            return null;
-        if (auth.LoginSecretUid is null)
-            return new Decision.Act(new Step.CreateLogin(OwnLogin.Operator));
-        return auth.IsLoginSecretNew ? new Decision.Act(new Step.RenewLogin()) : null;
-    }
+    /// <summary>Why a restarted member would not start: the Secret with its setup password is not there.</summary>
+    public static Decision.Decline? Unstartable(ClusterView view) =>
+        view is { Spec.WantsAuth: true, Auth.LoginSecretUid: null }
+            ? new Decision.Decline(
+                Reason.LoginSecretUnreadable,
+                $"members need Secret {OwnLogin.Operator.SecretOf(view.Name)} to start; see the condition AuthReady"
+            )
+            : null;
 
     /// <summary>A Secret that is needed and cannot be used, and what to do about it.</summary>
     public static Decision.Decline? Unusable(ClusterView view, AuthView auth)
     {
         if (view.Spec.WantsAuth && auth.Root is { Version: null } root)
             return new Decision.Decline(root.Reason, root.Message);
-        return auth.LoginSecretUnread is { } error
-            ? new Decision.Decline(
-                Reason.LoginSecretUnreadable,
-                $"the operator cannot read its own Secret {OwnLogin.Operator.SecretOf(view.Name)}: {error}"
-            )
-            : null;
+        return auth.LoginSecretUnread is { } error ? new(Reason.LoginSecretUnreadable, Unread(view, error)) : null;
     }
+
+    static string Unread(ClusterView view, string error) =>
+        $"the operator cannot read its own Secret {OwnLogin.Operator.SecretOf(view.Name)}: {error}";
 
     static Decision TurnOn(ClusterView view, AuthView auth)
     {
-        if (auth.Enabled is not { } enabled)
+        if (auth.Enabled is not { } enabled || auth.LoginSecretUid is null)
             return Decision.NothingToDo;
-        if (view.Status.Auth is null)
-            return new Decision.Act(new Step.TakeAuth());
-        if (auth.LoginSecretUid is null)
-            return new Decision.Act(new Step.CreateLogin(OwnLogin.Operator));
         if (!enabled)
             return new Decision.Act(new Step.EnableAuth());
         if (auth.LoggedInAs == LoginUser.Root)
             return new Decision.Act(new Step.RestoreLogin());
+        if (auth.ClientUserLacksRole)
+            return new Decision.Act(new Step.GiveClientRole());
         var version = auth.Root!.Version!;
-        if (view.Status.Auth.RootSecretVersion != version && auth.RootHasPassword is { } has)
+        if (view.Status.Auth?.RootSecretVersion != version && auth.RootHasPassword is { } has)
             return new Decision.Act(has ? new Step.LatchRootPassword(version) : new Step.SetRootPassword());
         return KeepAgents(view, auth.Agents);
     }
 
-    /// <summary>
-    /// Their Secret first, then the user with its password and role, then a note of both in status. Agents that run
-    /// since before they had a login of their own keep the operator's until their members are restarted.
-    /// </summary>
+    /// <summary>Their Secret first, then the user with its password and role, then a note in status.</summary>
     static Decision KeepAgents(ClusterView view, AgentsAccess agents)
     {
         if (view.Spec.Backup is null)
@@ -124,6 +125,7 @@ static class AuthRules
         auth.Enabled switch
         {
             null => Decision.NothingToDo,
+            _ when view.MemberPodSpecs.Any(MemberAuth.IsRequired) => Decision.NothingToDo,
             true => new Decision.Act(new Step.DisableAuth()),
             false when auth.Agents.SecretUid is { } uid => new Decision.Act(new Step.DeleteLogin(OwnLogin.Agents, uid)),
             false when auth.LoginSecretUid is { } uid => new Decision.Act(new Step.DeleteLogin(OwnLogin.Operator, uid)),

@@ -23,9 +23,12 @@ public abstract partial record Step
     /// <summary>Makes its Secret, with a random password.</summary>
     public sealed record CreateLogin(OwnLogin Login) : Authentication;
 
-    /// <summary>root and <see cref="OwnLogin.Operator"/> exist with the passwords of their Secrets and the role root,
-    /// and then authentication is on: whatever users were left from an earlier time, nobody is locked out.</summary>
+    /// <summary>Recreates root, <see cref="OwnLogin.Operator"/> and the client certificate's user, revokes the role
+    /// root from all other users, and enables authentication. Any client could have changed users until now.</summary>
     public sealed record EnableAuth : Authentication;
+
+    /// <summary><see cref="MemberAuth.ClientUser"/> exists and has <see cref="OwnLogin.ReadWriteRole"/>.</summary>
+    public sealed record GiveClientRole : Authentication;
 
     /// <summary>As root, because the members do not let <see cref="OwnLogin.Operator"/> in.</summary>
     public sealed record RestoreLogin : Authentication;

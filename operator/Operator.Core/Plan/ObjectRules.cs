@@ -9,7 +9,11 @@ static class ObjectRules
     public static Decision Services(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        V1Service[] rendered = [PeerService.Build(view.Cluster), ClientService.Build(view.Cluster)];
+        V1Service[] rendered =
+        [
+            PeerService.Build(view.Cluster),
+            ClientService.Build(view.Cluster, Exposure.ClientService(view)),
+        ];
         return view.First(rendered.Select(service => Keep(service, view.Services)?.Step).OfType<Step>())
             ?? Decision.NothingToDo;
     }

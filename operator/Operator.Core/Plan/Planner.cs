@@ -26,6 +26,7 @@ public static class Planner
         new(RuleId.Network, ObjectRules.Network, Need.ToForm),
         new(RuleId.Secrets, SafetyRules.Secrets),
         new(RuleId.Certificates, CertificateRules.Keep, Need.ToForm),
+        new(RuleId.Login, AuthRules.Prepare, Need.ToForm),
         new(RuleId.Labels, ObjectRules.Relabel),
         new(RuleId.ClaimOwners, ObjectRules.ClaimOwners),
         new(RuleId.Suspend, SuspendRules.Keep, Need.ToSuspend),

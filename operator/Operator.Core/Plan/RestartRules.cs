@@ -81,6 +81,8 @@ static class RestartRules
             return MemberService.Awaited(next.Name);
         if (CertificateRules.Unmountable(diagnosis, next) is { } flaw)
             return new Decision.Decline(flaw.Reason, flaw.Message);
+        if (AuthRules.Unstartable(diagnosis.View) is { } unstartable)
+            return unstartable;
         if (diagnosis.Voters.Count() > 1 && !CanBeSpared(diagnosis, next))
             return new Decision.Decline(
                 Reason.QuorumAtRisk,

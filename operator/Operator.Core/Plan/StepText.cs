@@ -49,6 +49,7 @@ static class StepText
             Step.GiveAgentsRole or Step.LatchAgents => "giving the backup agents a login",
             Step.DeleteLogin delete when delete.Login == OwnLogin.Agents => "deleting the login of the backup agents",
             Step.TakeAuth or Step.CreateLogin or Step.EnableAuth => "turning authentication on",
+            Step.GiveClientRole => "creating the user of the client certificate",
             Step.RestoreLogin => $"restoring the user {OwnLogin.Operator.User}",
             Step.RenewLogin => $"giving {OwnLogin.Operator.User} the password in its new Secret",
             Step.SetRootPassword or Step.LatchRootPassword => "giving root the password in its Secret",

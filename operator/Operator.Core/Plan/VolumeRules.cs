@@ -135,27 +135,22 @@ static class VolumeRules
     ///   2. the disk of orders-2 is lost. It leaves the list, and its claim stays until its successor serves;
     ///   3. orders-4 gets no volume beside it, and two of three would serve until somebody acts.</summary>
     public static Decision.Act? MakeRoom(Diagnosis diagnosis, MemberHealth joining) =>
-        IsRefused(joining)
+        IsRefused(diagnosis.View, joining)
         && diagnosis.View.ObservedAt - joining.Set?.Metadata.CreationTimestamp >= PodHealth.StuckAfter
         && OfRemoved(diagnosis.View) is { } left
         && DataRule.Objection(diagnosis, left.Step) is null
             ? left
             : null;
 
-    static bool IsRefused(MemberHealth joining) =>
+    /// <summary>The scheduler reports only in prose whether it lacks a node or a volume. So for an unschedulable pod,
+    /// room is made only if the last member was removed for a failed disk, whose volume is of no further use.</summary>
+    static bool IsRefused(ClusterView view, MemberHealth joining) =>
         joining.Claim is null
-        || joining.Health is { Reason: Reason.ProvisioningFailed }
+        || joining.Health.Reason == Reason.ProvisioningFailed
         || (
-            joining.Health.Reason is Reason.Unschedulable
-            && NoDisk.Any(words => joining.Health.Message.Contains(words, StringComparison.Ordinal))
+            joining is { Claim.Status.Phase: "Pending", Health.Reason: Reason.Unschedulable }
+            && view.Status.RemovedMembers is [{ Reason: Reason.DiskLost or Reason.DiskDamaged }, ..]
         );
-
-    /// <summary>What the scheduler says where no node has a volume left, or room for one.</summary>
-    static readonly string[] NoDisk =
-    [
-        "didn't find available persistent volumes to bind",
-        "did not have enough free storage",
-    ];
 
     static Decision.Act? OfRemoved(ClusterView view)
     {

@@ -24,8 +24,12 @@ static class AuthReadyCondition
                 view.Formed ? "no quorum could be asked" : "the cluster has not formed yet"
             );
         if (!view.Spec.WantsAuth)
-            return new ConditionValue("False", Reason.DisablingAuth, "authentication is being turned off");
-        if (!enabled)
+            return new ConditionValue(
+                "False",
+                Reason.DisablingAuth,
+                "authentication is disabled after a rolling update"
+            );
+        if (!enabled || auth.ClientUserLacksRole)
             return new ConditionValue("False", Reason.EnablingAuth, "authentication is being turned on");
         if (AuthRules.RoleUnknown(auth.Agents) is { } unknown)
             return new ConditionValue("False", unknown.Reason, unknown.Message);

@@ -50,9 +50,9 @@ static class StorageCondition
             return new ConditionValue("False", lost.Health.Reason, lost.Health.Message);
         if (diagnosis.Members.Select(VolumeRules.LostWithPod).FirstOrDefault(why => why is not null) is { } deleted)
             return new ConditionValue("False", Reason.VolumeDeleting, $"{deleted}. {KeepData(diagnosis)}");
-        if (Raised(diagnosis, "CORRUPT") is not null)
+        if (Raised(diagnosis, Reason.Corrupt) is not null)
             return new ConditionValue("False", Reason.Corrupt, Corrupt(diagnosis));
-        if (Raised(diagnosis, "NOSPACE") is { } full)
+        if (Raised(diagnosis, Reason.NoSpace) is { } full)
             return new ConditionValue(
                 "False",
                 Reason.NoSpace,
@@ -68,12 +68,10 @@ static class StorageCondition
     static string Corrupt(Diagnosis diagnosis)
     {
         var alarms = diagnosis
-            .View.Reports.Values.SelectMany(report => report.Errors)
-            .Where(error => error.Contains("CORRUPT", StringComparison.Ordinal))
-            .ToHashSet(StringComparer.Ordinal);
-        bool IsOf(string alarm, MemberHealth member) =>
-            (member.Listed?.Id ?? member.Report?.MemberId) is { } id
-            && alarm.StartsWith($"memberID:{id} ", StringComparison.Ordinal);
+            .View.Reports.Values.SelectMany(report => report.Alarms)
+            .Where(alarm => alarm.Kind == Reason.Corrupt)
+            .ToHashSet();
+        bool IsOf(Alarm alarm, MemberHealth member) => (member.Listed?.Id ?? member.Report?.MemberId) == alarm.MemberId;
         if (alarms.All(alarm => diagnosis.Members.Any(member => IsOf(alarm, member))))
         {
             var differing = diagnosis.Members.Where(member => alarms.Any(alarm => IsOf(alarm, member)));
@@ -96,10 +94,10 @@ static class StorageCondition
             )
             : "";
 
-    static MemberName? Raised(Diagnosis diagnosis, string alarm) =>
+    static MemberName? Raised(Diagnosis diagnosis, Reason kind) =>
         diagnosis
             .View.Reports.OrderBy(pair => pair.Key.Number)
-            .Where(pair => pair.Value.Errors.Any(error => error.Contains(alarm, StringComparison.Ordinal)))
+            .Where(pair => pair.Value.Alarms.Any(alarm => alarm.Kind == kind))
             .Select(pair => (MemberName?)pair.Key)
             .FirstOrDefault();
 }

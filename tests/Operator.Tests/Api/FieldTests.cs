@@ -38,6 +38,9 @@ public sealed class FieldTests
         ["spec.backup.unencrypted"] = "Backups_in_clear_have_to_be_wanted",
         ["spec.backup.recoveryPointSeconds"] =
             "The_condition_turns_when_the_last_moment_has_become_too_old_without_anybody_saying_so",
+        ["spec.services.allowUnauthenticated"] = nameof(
+            ExposureTests.An_unauthenticated_cluster_is_exposed_when_the_spec_allows_it
+        ),
         ["spec.disruption.budget"] = "A_budget_that_is_no_longer_wanted_goes",
         ["spec.update.order"] = "By_number_the_oldest_comes_first_and_hands_over_when_it_leads",
         ["spec.update.windows"] = "A_member_is_restarted_while_a_window_is_open",

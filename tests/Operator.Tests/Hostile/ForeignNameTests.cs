@@ -124,7 +124,7 @@ public sealed class ForeignNameTests
             }
         );
         simulation.Run(TimeSpan.FromMinutes(2));
-        Assert.DoesNotContain(OwnLogin.Operator.User, simulation.Store.Groups[0].Users.Users.Keys);
+        Assert.False(simulation.Has("orders-1"));
         var ready = simulation.Cluster("orders").Status!.Conditions!.Single(one => one.Type == "AuthReady");
         Assert.Contains("was not made for this StoreCluster; delete it", ready.Message, StringComparison.Ordinal);
         simulation.Delete("secrets", "orders-operator-login");

@@ -169,10 +169,15 @@ public sealed class AuthTests
 
     static void Unusable(RootSecret verdict, string reason, string words)
     {
-        var world = Asking().Spec(spec => spec with { Replicas = 5 });
+        var world = Asking(taken: true).Spec(spec => spec with { Replicas = 5 });
         var view = world.View() with
         {
-            Auth = new AuthView { Enabled = false, Root = verdict },
+            Auth = new AuthView
+            {
+                Enabled = false,
+                Root = verdict,
+                LoginSecretUid = "1",
+            },
         };
         var diagnosis = Diagnosis.Of(view);
         var plan = Planner.Decide(diagnosis);
@@ -183,7 +188,7 @@ public sealed class AuthTests
             .Conditions!.Single(condition => condition.Type == ConditionTypes.AuthReady);
         Assert.Equal(("False", reason), (condition.Status, condition.Reason));
         Assert.Contains(words, condition.Message, StringComparison.Ordinal);
-        var rested = Diagnosis.Of(Asking().View() with { Auth = view.Auth });
+        var rested = Diagnosis.Of(Asking(taken: true).View() with { Auth = view.Auth });
         var ready = StatusReport
             .Build(rested, Planner.Decide(rested), error: null)
             .Conditions!.Single(condition => condition.Type == ConditionTypes.Ready);

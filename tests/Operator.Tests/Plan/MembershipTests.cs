@@ -235,17 +235,19 @@ public sealed class MembershipTests
     }
 
     [Theory]
-    [InlineData("0/3 nodes are available: 3 node(s) didn't match pod anti-affinity rules.", false)]
-    [InlineData("0/3 nodes are available: 3 node(s) did not have enough free storage.", true)]
-    [InlineData("0/3 nodes are available: 3 node(s) didn't find available persistent volumes to bind.", true)]
-    public void It_goes_sooner_where_no_node_has_a_disk_left(string said, bool deleted)
+    [InlineData(Reason.NodeLost, false)]
+    [InlineData(Reason.ScaledDown, false)]
+    [InlineData(Reason.DiskLost, true)]
+    [InlineData(Reason.DiskDamaged, true)]
+    public void It_goes_sooner_for_an_unschedulable_successor_only_if_its_disk_failed(Reason removedFor, bool deleted)
     {
         var world = WithoutVolumeFor(4)
+            .Status(status => status with { RemovedMembers = [new() { Name = "orders-3", Reason = removedFor }] })
             .Member(4, member => member.Scheduled = new V1PodCondition
                 {
                     Type = "PodScheduled",
                     Status = "False",
-                    Message = said,
+                    Message = "0/3 nodes are available",
                 });
         Assert.Equal(deleted, world.Plan().Step is Step.DeleteClaim { Claim: "data-orders-3-0" });
     }

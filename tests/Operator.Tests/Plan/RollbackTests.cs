@@ -71,7 +71,7 @@ public sealed class RollbackTests
                 .Member(3, member =>
                 {
                     member.WaitsWith("CrashLoopBackOff", "back-off");
-                    (member.LastWords, member.UnreadyFor) = ("out of luck", TimeSpan.FromSeconds(5));
+                    (member.LastExit, member.UnreadyFor) = (new(1, "out of luck"), TimeSpan.FromSeconds(5));
                 })
                 .Plan()
                 .Step

@@ -36,7 +36,7 @@ public sealed class ConditionTests
         var view = new World().Formed(3).Spec(spec => spec with { Paused = true }).View();
         var corrupt = view.Reports.ToDictionary(
             pair => pair.Key,
-            pair => pair.Value with { Errors = ["alarm:CORRUPT"] }
+            pair => pair.Value with { Alarms = [new(Reason.Corrupt, 0)] }
         );
         var diagnosis = Diagnosis.Of(view with { Reports = corrupt });
         Assert.Equal(Reason.Corrupt, ReadyCondition.Judge(diagnosis, Planner.Decide(diagnosis)).Reason);
@@ -45,12 +45,15 @@ public sealed class ConditionTests
     /// <summary>Every member tells of all alarms. Whoever deletes the volume of the wrong one may lose the
     /// data.</summary>
     [Theory]
-    [InlineData("memberID:3 alarm:CORRUPT ", "the data of orders-3 differs")]
-    [InlineData("alarm:CORRUPT ", "all members refuse writes")]
-    public void Who_has_other_data_is_named_and_not_who_tells_of_it(string alarm, string words)
+    [InlineData(3, "the data of orders-3 differs")]
+    [InlineData(0, "all members refuse writes")]
+    public void Who_has_other_data_is_named_and_not_who_tells_of_it(ulong member, string words)
     {
         var view = new World().Formed(3).View();
-        var told = view.Reports.ToDictionary(pair => pair.Key, pair => pair.Value with { Errors = [alarm] });
+        var told = view.Reports.ToDictionary(
+            pair => pair.Key,
+            pair => pair.Value with { Alarms = [new(Reason.Corrupt, member)] }
+        );
         var message = StorageCondition.Judge(Diagnosis.Of(view with { Reports = told })).Message;
         Assert.Contains(words, message, StringComparison.Ordinal);
         Assert.DoesNotContain("orders-1", message, StringComparison.Ordinal);

@@ -69,7 +69,7 @@ public sealed class StatusTests
 
     /// <summary>One that was removed ends with 0, as etcd does.</summary>
     [Theory]
-    [InlineData(3, "data directory is locked")]
+    [InlineData(13, "data directory is locked")]
     [InlineData(0, "the member has been permanently removed from the cluster")]
     public void A_crash_loop_says_how_the_store_ended(int exitCode, string lastWords)
     {
@@ -135,11 +135,7 @@ public sealed class StatusTests
             .Pods[0];
         pod.Status.ContainerStatuses[0].LastState = new V1ContainerState
         {
-            Terminated = new V1ContainerStateTerminated
-            {
-                ExitCode = 1,
-                Message = "a line before\nstore: its disk is empty though it has been a member before: remove it",
-            },
+            Terminated = new V1ContainerStateTerminated { ExitCode = 10, Message = "any message" },
         };
         var health = PodHealth.Of(pod, new MemberName("orders", 1));
         Assert.Equal((MemberState.Failed, Reason.DiskLost), (health.State, health.Reason));
@@ -189,12 +185,12 @@ public sealed class StatusTests
     }
 
     [Theory]
-    [InlineData("memberID:1 alarm:NOSPACE ", "NoSpace")]
-    [InlineData("memberID:1 alarm:CORRUPT ", "Corrupt")]
-    public void An_alarm_is_said(string error, string reason)
+    [InlineData(Reason.NoSpace, "NoSpace")]
+    [InlineData(Reason.Corrupt, "Corrupt")]
+    public void An_alarm_is_said(Reason kind, string reason)
     {
         var view = new World().Formed(3).View();
-        var raised = view.Reports.ToDictionary(pair => pair.Key, pair => pair.Value with { Errors = [error] });
+        var raised = view.Reports.ToDictionary(pair => pair.Key, pair => pair.Value with { Alarms = [new(kind, 1)] });
         var diagnosis = Diagnosis.Of(view with { Reports = raised });
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
         var storage = Of(status, "StorageHealthy");

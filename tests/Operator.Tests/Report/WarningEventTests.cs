@@ -9,10 +9,10 @@ namespace Operator.Tests;
 public sealed class WarningEventTests
 {
     [Fact]
-    public void A_quota_that_forbids_a_pod_is_said() =>
+    public void A_pod_that_a_quota_rejects_is_reported_with_the_field_to_set() =>
         Says(
-            "QuotaExceeded",
-            "exceeded quota: small",
+            "PodRejected",
+            "set spec.resources): create Pod orders-3-0 failed",
             World(member => member.HasPod = false)
                 .WarningEvent(
                     "set-3",
@@ -113,14 +113,14 @@ public sealed class WarningEventTests
         simulation.Kubernetes.RefusesPods = "exceeded quota: small";
         simulation.Apply(Scenario.Cluster, Scenario.Spec(3));
         simulation.RunUntil(
-            () => Reason(simulation) == "QuotaExceeded",
+            () => Reason(simulation) == "PodRejected",
             TimeSpan.FromSeconds(15),
             () => simulation.Describe(Scenario.Cluster)
         );
         var reads = simulation.Table.Reads["events"];
         simulation.Run(TimeSpan.FromMinutes(10));
         Assert.InRange(simulation.Table.Reads["events"] - reads, 1, 25);
-        Assert.Equal("QuotaExceeded", Reason(simulation));
+        Assert.Equal("PodRejected", Reason(simulation));
         simulation.Kubernetes.RefusesPods = null;
         simulation.RunUntilSettled(Scenario.Cluster);
         reads = simulation.Table.Reads["events"];

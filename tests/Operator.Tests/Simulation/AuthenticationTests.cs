@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Operator.Core;
 using Xunit;
@@ -9,6 +8,7 @@ namespace Operator.Tests;
 public sealed class AuthenticationTests
 {
     const string Cluster = Scenario.Cluster;
+    const string ClientUser = Cluster + "-client";
 
     [Fact]
     public void A_Secret_that_never_comes_keeps_nothing_from_running_and_costs_no_write()
@@ -145,69 +145,104 @@ public sealed class AuthenticationTests
     }
 
     [Fact]
-    public void Agents_that_an_earlier_operator_gave_its_own_login_back_up_and_lose_it()
+    public void Members_reject_clients_while_the_root_Secret_is_missing()
     {
         using var simulation = new Simulation();
-        simulation.Secret("root", "first");
-        simulation.Store.Backups.Buckets.Add("backups");
-        var spec = Scenario.BackedUp(Scenario.Asking(Scenario.Spec(1)), "backups");
-        simulation.Apply(Cluster, spec);
-        simulation.RunUntilSettled(Cluster);
-        simulation.Apply(Cluster, spec with { Paused = true });
-        simulation.Run(TimeSpan.FromSeconds(10));
-        LeaveAsEarlier(simulation);
-
-        simulation.Backup("now", Cluster);
+        simulation.Apply(Cluster, Scenario.Asking(Scenario.Spec(3)));
         simulation.RunUntil(
-            () => simulation.Backup("now").Status is { Phase: StoreBackupStatus.Succeeded },
+            () =>
+            {
+                Assert.All(simulation.Store.Processes, process => Assert.NotNull(process.SetupPassword));
+                return simulation.Store.Processes.Count() == 3;
+            },
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Cluster)
         );
-        Assert.Equal(OwnLogin.Operator.User, LoginOfAgent(simulation));
+        var conditions = simulation.Cluster(Cluster).Status!.Conditions!;
+        Assert.Equal("False", conditions.Single(condition => condition.Type == ConditionTypes.Available).Status);
 
-        simulation.Apply(Cluster, spec);
+        simulation.Secret("root", "first");
         simulation.RunUntilSettled(Cluster);
-        Assert.Equal(OwnLogin.Agents.User, LoginOfAgent(simulation));
-        var user = simulation.Store.Groups[0].Users.Users[OwnLogin.Agents.User];
-        Assert.Equal((false, true), (user.Root, user.BacksUp));
+        Assert.True(simulation.Store.Groups[0].Users.Enabled);
     }
 
-    /// <summary>The cluster as an operator left it for which agents had no login of their own.</summary>
-    static void LeaveAsEarlier(Simulation simulation)
+    /// <summary>Neither direction may leave a member that rejects every client.</summary>
+    [Fact]
+    public void Authentication_is_enabled_before_members_require_it_and_disabled_after_they_stop()
     {
-        foreach (var set in simulation.Table.List("statefulsets"))
-        {
-            var earlier = JsonNode
-                .Parse(
-                    set.ToJsonString()
-                        .Replace(OwnLogin.Agents.User, OwnLogin.Operator.User, StringComparison.Ordinal)
-                        .Replace(
-                            OwnLogin.Agents.SecretOf(Cluster),
-                            OwnLogin.Operator.SecretOf(Cluster),
-                            StringComparison.Ordinal
-                        )
-                )!
-                .AsObject();
-            earlier["metadata"]!["annotations"]![Annotations.Applied] = "earlier";
-            earlier["spec"]!["template"]!["metadata"]!["annotations"]![Annotations.Render] = "earlier";
-            simulation.Table.Put("statefulsets", earlier);
-        }
+        using var simulation = new Simulation();
+        simulation.Secret("root", "first");
+        simulation.Apply(Cluster, Scenario.Spec(3));
+        simulation.RunUntilSettled(Cluster);
+        var users = simulation.Store.Groups[0].Users;
 
-        foreach (var pod in simulation.Table.List("pods"))
-            simulation.Table.Delete("pods", ObjectTable.KeyOf(pod));
-        simulation.Delete("secrets", OwnLogin.Agents.SecretOf(Cluster));
-        simulation.Store.Groups[0].Users.Users.Remove(OwnLogin.Agents.User);
-        var cluster = simulation.Table.Get("storeclusters", Simulation.Key(Cluster))!.DeepClone().AsObject();
-        cluster["status"]!["journal"]!["auth"]!.AsObject().Remove("agentLogin");
-        simulation.Table.Put("storeclusters", cluster);
-        simulation.RunUntil(
-            () => simulation.Store.Processes.Any() && LoginOfAgent(simulation) == OwnLogin.Operator.User,
-            TimeSpan.FromMinutes(2),
-            () => simulation.Describe(Cluster)
+        simulation.Apply(Cluster, Scenario.Asking(Scenario.Spec(3)));
+        RunUntil(() => Requiring() == 3);
+        simulation.Apply(Cluster, Scenario.Spec(3));
+        RunUntil(() => !users.Enabled);
+
+        int Requiring() => simulation.Store.Processes.Count(process => process.SetupPassword is not null);
+        void RunUntil(Func<bool> done) =>
+            simulation.RunUntil(
+                () =>
+                {
+                    Assert.True(users.Enabled || Requiring() == 0);
+                    return done();
+                },
+                TimeSpan.FromMinutes(10),
+                () => simulation.Describe(Cluster)
+            );
+    }
+
+    [Fact]
+    public void No_root_access_that_was_granted_anonymously_survives()
+    {
+        using var simulation = new Simulation();
+        simulation.Secret("root", "first");
+        simulation.Apply(Cluster, Scenario.Spec(1));
+        simulation.RunUntilSettled(Cluster);
+        var users = simulation.Store.Groups[0].Users;
+        foreach (var name in new[] { "root", "intruder", ClientUser })
+            users.Users[name] = new("planted", Root: true);
+        // Another one is added after the operator has listed the users.
+        simulation.Store.Processes.Single().Pretence = method =>
+        {
+            if (
+                method.EndsWith("/AuthEnable", StringComparison.Ordinal)
+                && users.Users.TryAdd("late", new("planted", Root: true))
+            )
+                users.Revision++;
+            return null;
+        };
+
+        simulation.Apply(Cluster, Scenario.Asking(Scenario.Spec(1)));
+        simulation.RunUntilSettled(Cluster);
+
+        Assert.Equal(
+            ["root", OwnLogin.Operator.User],
+            users.Users.Where(user => user.Value.Root).Select(user => user.Key)
+        );
+        Assert.Equal(
+            ["intruder", "late"],
+            users.Users.Where(user => user.Value.Password == "planted").Select(user => user.Key)
         );
     }
 
-    static string LoginOfAgent(Simulation simulation) => Assert.Single(simulation.Store.Processes).Agent!["user"];
+    [Fact]
+    public void The_user_of_the_client_certificate_is_created_and_restored()
+    {
+        using var simulation = Asking();
+        var users = simulation.Store.Groups[0].Users.Users;
+        var wanted = new SimulatedUsers.User("", Root: false, ReadsAndWrites: true);
+        Assert.Equal(wanted, users[ClientUser]);
+
+        users.Remove(ClientUser);
+        simulation.RunUntil(
+            () => users.GetValueOrDefault(ClientUser) == wanted,
+            TimeSpan.FromMinutes(1),
+            () => simulation.Describe(Cluster)
+        );
+    }
 
     static Simulation Asking()
     {

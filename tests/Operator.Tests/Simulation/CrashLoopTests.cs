@@ -33,6 +33,27 @@ public sealed class CrashLoopTests
         simulation.RunUntilSettled(Scenario.Cluster);
     }
 
+    /// <summary>The message is the one that used to trigger a replacement.</summary>
+    [Theory]
+    [InlineData(1, "exited with code 1")]
+    [InlineData(2, "spec.server")]
+    [InlineData(14, "spec.storage.size")]
+    [InlineData(15, "securityContext")]
+    [InlineData(16, "I/O error")]
+    public void A_member_is_not_replaced_for_a_failure_other_than_data_loss(int exitCode, string advice)
+    {
+        using var simulation = new Simulation();
+        simulation.Apply(Scenario.Cluster, Scenario.Spec(3));
+        simulation.RunUntilSettled(Scenario.Cluster);
+        simulation.Kubernetes.CrashExit = new(exitCode, "its disk is empty; empty its data directory and add it again");
+        simulation.Kubernetes.Crashing.Add(Pod);
+        simulation.Run(TimeSpan.FromMinutes(10));
+
+        Assert.False(simulation.Has("orders-4"));
+        Assert.Equal(Reason.CrashLooping, Member(simulation).Reason);
+        Assert.Contains(advice, Member(simulation).Message, StringComparison.Ordinal);
+    }
+
     static MemberStatus Member(Simulation simulation) =>
         simulation.Cluster(Scenario.Cluster).Status!.Members!.Single(member => $"{member.Name}-0" == Pod);
 }

@@ -232,10 +232,10 @@ public sealed class LostQuorumTests
 
     /// <summary>The others have the only data that is left, unless its store has run with its own.</summary>
     [Theory]
-    [InlineData("store: out of memory", 60, true)]
-    [InlineData("store: its disk is empty though it has been a member before", 60, false)]
-    [InlineData("store: out of memory", 0, false)]
-    public void The_others_are_given_up_once_the_member_has_run_with_its_data(string words, int age, bool areGivenUp)
+    [InlineData(137, 60, true)]
+    [InlineData(10, 60, false)]
+    [InlineData(137, 0, false)]
+    public void The_others_are_given_up_once_the_member_has_run_with_its_data(int exitCode, int age, bool areGivenUp)
     {
         var world = new World()
             .Formed(3)
@@ -257,7 +257,7 @@ public sealed class LostQuorumTests
             .Member(1, member =>
             {
                 member.WaitsWith("CrashLoopBackOff", "back-off");
-                (member.LastWords, member.ClaimAge) = (words, TimeSpan.FromMinutes(age));
+                (member.LastExit, member.ClaimAge) = (new(exitCode, ""), TimeSpan.FromMinutes(age));
             });
         foreach (var number in new[] { 2, 3 })
             world.Member(number, member => (member.HasSet, member.HasPod, member.Answers) = (false, false, false));

@@ -82,7 +82,8 @@ public sealed class MissingSecretTests
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Scenario.Cluster)
         );
-        Calm(simulation);
+        // The operator's login exists by now, so its Secret and the agents' are read as well.
+        Calm(simulation, readsPerReconcile: 4);
         simulation.Secret("root", "first");
         simulation.RunUntilSettled(Scenario.Cluster, minutes: 1);
     }
@@ -197,8 +198,8 @@ public sealed class MissingSecretTests
             },
         };
 
-    /// <summary>A pass every ten seconds, each with two or three reads, and no write once it is Stalled.</summary>
-    static void Calm(Simulation simulation)
+    /// <summary>A pass every ten seconds, each with a few reads, and no write once it is Stalled.</summary>
+    static void Calm(Simulation simulation, int readsPerReconcile = 3)
     {
         simulation.Run(TimeSpan.FromSeconds(45));
         Assert.True(
@@ -207,7 +208,7 @@ public sealed class MissingSecretTests
         );
         var (reads, writes) = (simulation.Table.Reads.GetValueOrDefault("secrets"), simulation.Writes.Writes.Count);
         simulation.Run(TimeSpan.FromMinutes(1));
-        Assert.InRange(simulation.Table.Reads.GetValueOrDefault("secrets") - reads, 1, 21);
+        Assert.InRange(simulation.Table.Reads.GetValueOrDefault("secrets") - reads, 1, 7 * readsPerReconcile);
         Assert.Empty(simulation.Writes.Writes.Skip(writes));
     }
 }

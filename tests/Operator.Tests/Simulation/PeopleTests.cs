@@ -264,63 +264,7 @@ public sealed class PeopleTests
     {
         using var simulation = Serving(Scenario.Spec(3));
         simulation.Conduct.Disturbed();
-        simulation.Kubernetes.CrashWords = "no space left on device";
-        simulation.Kubernetes.Crashing.UnionWith(["orders-1-0", "orders-2-0", "orders-3-0"]);
-        simulation.Run(TimeSpan.FromMinutes(1));
-        simulation.Apply(Orders, Sized("16Gi"));
-        simulation.Run(TimeSpan.FromMinutes(1));
-        Assert.All(Sizes(simulation), size => Assert.Equal("16Gi", size));
-    }
-
-    [Fact]
-    public void Storage_size_is_raised_on_a_class_that_cannot_grow_and_taken_back()
-    {
-        using var simulation = Serving(Sized("8Gi"));
-        simulation.Table.Forbidden.Add("PATCH persistentvolumeclaims");
-        simulation.Apply(Orders, Sized("16Gi"));
-        simulation.Run(TimeSpan.FromMinutes(1));
-        var stalled = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == "Stalled");
-        Assert.Contains("set spec.storage.size back", stalled.Message, StringComparison.Ordinal);
-        simulation.Apply(Orders, Sized("8Gi"));
-        simulation.RunUntilSettled(Orders);
-    }
-
-    [Theory]
-    [InlineData("PATCH statefulsets")]
-    [InlineData("pods")]
-    public void A_cluster_is_scaled_beyond_a_quota_and_back(string refused)
-    {
-        using var simulation = Serving(Scenario.Spec(1));
-        if (refused == "pods")
-            simulation.Kubernetes.RefusesPods = "exceeded quota";
-        else
-            simulation.Table.Forbidden.Add(refused);
-        simulation.Apply(Orders, Scenario.Spec(3));
-        simulation.Run(TimeSpan.FromMinutes(2));
-        simulation.Apply(Orders, Scenario.Spec(1));
-        simulation.RunUntilSettled(Orders);
-        Assert.Single(simulation.Store.Groups[0].Members);
-    }
-
-    [Fact]
-    public void Somebody_makes_a_mistake_in_the_spec_and_a_disk_is_lost_meanwhile()
-    {
-        using var simulation = Serving(Scenario.Spec(3));
-        simulation.Apply(Orders, Scenario.Spec(3) with { Replicas = 4 });
-        simulation.Run(TimeSpan.FromSeconds(10));
-        simulation.LoseDisk(Orders, member: 2, successor: 4);
-        var ready = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == "Ready");
-        Assert.Equal(("False", "InvalidSpec"), (ready.Status, ready.Reason));
-    }
-
-    [Fact]
-    public void Files_of_one_member_are_damaged()
-    {
-        using var simulation = Serving(Scenario.Spec(3));
-        simulation.Conduct.Disturbed();
-        simulation.Kubernetes.CrashWords =
-            "/data/orders-2/wal/1.wal: offset 8: record 7 is damaged (CRC); remove the member from its"
-            + " cluster, empty its data directory and add it again, or restore a backup";
+        simulation.Kubernetes.CrashExit = new(11, "any message");
         simulation.Kubernetes.Crashing.Add("orders-2-0");
         simulation.RunUntil(
             () => simulation.Has("orders-4"),

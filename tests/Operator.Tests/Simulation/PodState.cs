@@ -14,7 +14,7 @@ sealed record PodState(string Image)
     public int Restarts { get; init; }
 
     /// <summary>Of its store, when that last ended.</summary>
-    public string? LastWords { get; init; }
+    public SimulatedExit? LastExit { get; init; }
 
     /// <summary>When its store began a run that will not last.</summary>
     public DateTimeOffset? CrashesSince { get; init; }
@@ -82,8 +82,8 @@ sealed record PodState(string Image)
             ["started"] = Ip is not null || CrashesSince is not null,
             ["state"] = State(),
         };
-        if (LastWords is not null)
-            container["lastState"] = Ended(1, LastWords);
+        if (LastExit is not null)
+            container["lastState"] = Ended(LastExit.Code, LastExit.Message);
         return container;
     }
 
@@ -119,10 +119,10 @@ sealed record PodState(string Image)
         if (CrashesSince is { } since)
             return new JsonObject { ["running"] = new JsonObject { ["startedAt"] = since.UtcDateTime } };
         if (JustCrashed)
-            return Ended(1, LastWords);
+            return Ended(LastExit!.Code, LastExit.Message);
         if (ImageIsMissing)
             return Waiting("ImagePullBackOff", $"no registry has {Image}");
-        return LastWords is null
+        return LastExit is null
             ? Waiting("ContainerCreating", "ContainerCreating")
             : Waiting("CrashLoopBackOff", "CrashLoopBackOff");
     }

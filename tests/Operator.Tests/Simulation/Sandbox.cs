@@ -8,7 +8,7 @@ sealed class Sandbox
     public required DateTimeOffset StartAt { get; set; }
     public DateTimeOffset? EndAt { get; set; }
     public StoreProcess? Process { get; set; }
-    public string? LastWords { get; set; }
+    public SimulatedExit? LastExit { get; set; }
 
     /// <summary>Of its container that restores: what it said when it failed, or nothing once it succeeded; null
     /// where there is none, or it has not run yet.</summary>

@@ -10,12 +10,28 @@ static class SimulatedAuth
     const int InvalidArgument = 3;
     const int PermissionDenied = 7;
     const int FailedPrecondition = 9;
+    const int Unavailable = 14;
     const int Unauthenticated = 16;
 
     public const string Service = "/etcdserverpb.Auth/";
 
     /// <summary>Whether a call is a change that the log carries.</summary>
-    public static bool Changes(string method) => method is not (Service + "AuthStatus" or Service + "UserGet");
+    public static bool Changes(string method) =>
+        method is not (Service + "AuthStatus" or Service + "UserGet" or Service + "UserList");
+
+    /// <summary>The store's --require-auth.</summary>
+    public static void Require(StoreProcess process, string method, string? setupPassword)
+    {
+        if (process.SetupPassword is null)
+            return;
+        if (method == Service + "AuthDisable")
+            throw new SimulatedRefusal(FailedPrecondition, "authentication cannot be disabled");
+        if (!process.Group.Users.Enabled && setupPassword != process.SetupPassword)
+            throw new SimulatedRefusal(
+                setupPassword is null ? Unavailable : PermissionDenied,
+                "etcdserver: authentication is required"
+            );
+    }
 
     /// <summary>Lets nobody in whom the member does not know, and to changes nobody without the role root.</summary>
     /// <param name="certified">The name in the caller's certificate, which counts where there is no token.</param>
@@ -41,9 +57,22 @@ static class SimulatedAuth
         if (process.Group.Find(process.MemberId) is { Learner: true })
             throw new SimulatedRefusal(FailedPrecondition, "etcdserver: rpc not supported for learner");
         var users = process.Group.Users;
+        var before = users.Users.ToList();
+        var response = Respond(process, method, body);
+        if (!before.SequenceEqual(users.Users))
+            users.Revision++;
+        return response;
+    }
+
+    static IMessage Respond(StoreProcess process, string method, byte[] body)
+    {
+        var users = process.Group.Users;
         return method[Service.Length..] switch
         {
-            "AuthStatus" => new AuthStatusResponse { Enabled = users.Enabled },
+            "AuthStatus" => new AuthStatusResponse { Enabled = users.Enabled, AuthRevision = users.Revision },
+            "UserList" => new AuthUserListResponse { Users = { users.Users.Keys } },
+            "AuthEnable" when AuthEnableRequest.Parser.ParseFrom(body).IfAuthRevision != users.Revision =>
+                throw new SimulatedRefusal(InvalidArgument, "etcdserver: revision of auth store is old"),
             "Authenticate" => LogIn(process, AuthenticateRequest.Parser.ParseFrom(body)),
             "AuthEnable" => users.Enable() is { } refusal
                 ? throw new SimulatedRefusal(FailedPrecondition, refusal)
@@ -115,6 +144,7 @@ static class SimulatedAuth
         {
             "root" => user with { Root = true },
             OwnLogin.BackupRole => user with { BacksUp = true },
+            OwnLogin.ReadWriteRole => user with { ReadsAndWrites = true },
             _ => throw new SimulatedRefusal(FailedPrecondition, "etcdserver: role name not found"),
         };
         return new AuthUserGrantRoleResponse();
@@ -138,6 +168,7 @@ static class SimulatedAuth
         [
             .. user.Root ? ["root"] : Array.Empty<string>(),
             .. user.BacksUp ? [OwnLogin.BackupRole] : Array.Empty<string>(),
+            .. user.ReadsAndWrites ? [OwnLogin.ReadWriteRole] : Array.Empty<string>(),
         ];
 }
 

@@ -35,8 +35,8 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     /// <summary>Pods whose store ends by itself some seconds after each start.</summary>
     public HashSet<string> Crashing { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What it says then.</summary>
-    public string CrashWords { get; set; } = "panic: out of luck";
+    /// <summary>How it exits then.</summary>
+    public SimulatedExit CrashExit { get; set; } = new(1, "panic: out of luck");
 
     readonly LocalVolumes volumes = new(table);
 
@@ -303,11 +303,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         if (sandbox.Process is { } process && process.Group.Find(process.MemberId) is null)
         {
             store.Stop(process);
-            (sandbox.Process, sandbox.LastWords, sandbox.StartAt) = (
-                null,
-                "the member has been permanently removed from the cluster",
-                Soon(10)
-            );
+            (sandbox.Process, sandbox.LastExit, sandbox.StartAt) = (null, SimulatedExit.Removed, Soon(10));
             sandbox.Restarts++;
         }
 
@@ -331,8 +327,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         Report(pod, sandbox, image);
     }
 
-    /// <summary>It runs for some seconds, ends with words that hold the time of day, and is started again after a pause
-    /// that grows.</summary>
+    /// <summary>It runs for some seconds, exits, and is restarted with a growing delay.</summary>
     void Crash(Sandbox sandbox)
     {
         if (sandbox.Process is { } process)
@@ -342,11 +337,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         (sandbox.Process, sandbox.CrashesSince) = (null, sandbox.CrashesSince ?? time.GetUtcNow());
         if (time.GetUtcNow() - sandbox.CrashesSince < TimeSpan.FromSeconds(4))
             return;
-        (sandbox.LastWords, sandbox.CrashesSince, sandbox.CrashedAt) = (
-            $"{table.Now} {CrashWords}",
-            null,
-            time.GetUtcNow()
-        );
+        (sandbox.LastExit, sandbox.CrashesSince, sandbox.CrashedAt) = (CrashExit, null, time.GetUtcNow());
         sandbox.StartAt = Soon(Math.Min(300, 10 * Math.Pow(2, Math.Min(sandbox.Restarts++, 10))));
     }
 
@@ -377,8 +368,14 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         var known = FlagsOf(containers[0]!);
         if ((containers[0]!["env"] as JsonArray)?.Any(one => (string?)one!["name"] == "STORE_PEER_NAMESPACE") == true)
             known["peer-namespace"] = ObjectTable.KeyOf(pod).Namespace;
+        if (known.ContainsKey("require-auth"))
+        {
+            if (SecretVariable(pod, "STORE_AUTH_SETUP_PASSWORD") is not { } password)
+                return;
+            known["auth-setup-password"] = password;
+        }
         var agent = containers.FirstOrDefault(container => (string)container!["name"]! == AgentContainer.Name);
-        (sandbox.Process, sandbox.LastWords) = store.Start(
+        (sandbox.Process, sandbox.LastExit) = store.Start(
             AddressOf(++addresses),
             (string)claim["metadata"]!["uid"]!,
             known,
@@ -389,6 +386,17 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         if (sandbox.Process is not null)
             return;
         sandbox.StartAt = Soon(Math.Min(300, 5 * Math.Pow(2, Math.Min(sandbox.Restarts++, 10))));
+    }
+
+    /// <summary>Null while the Secret or its key is missing, and then the container does not start.</summary>
+    string? SecretVariable(JsonObject pod, string name)
+    {
+        var variables = pod["spec"]!["containers"]![0]!["env"]!.AsArray();
+        var source = variables.Single(variable => (string?)variable!["name"] == name)!["valueFrom"]!["secretKeyRef"]!;
+        var secret = table.Get("secrets", ObjectTable.KeyOf(pod) with { Name = (string)source["name"]! });
+        return (string?)secret?["data"]?[(string)source["key"]!] is { } value
+            ? System.Text.Encoding.UTF8.GetString(Convert.FromBase64String(value))
+            : null;
     }
 
     /// <summary>Runs the init container that restores, if there is one.</summary>
@@ -470,7 +478,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             Ip = sandbox.Process?.Ip,
             Ready = sandbox.Process is { } process && store.Ready(process),
             Restarts = sandbox.Restarts,
-            LastWords = sandbox.LastWords,
+            LastExit = sandbox.LastExit,
             CrashesSince = sandbox.CrashesSince,
             JustCrashed = time.GetUtcNow() - sandbox.CrashedAt < TimeSpan.FromSeconds(2),
             ImageIsMissing = MissingImages.Contains(image),

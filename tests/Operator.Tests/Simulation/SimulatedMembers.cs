@@ -49,6 +49,13 @@ sealed class SimulatedMembers(
             var method = request.RequestUri.AbsolutePath;
             if (process.Pretence?.Invoke(method) is { } pretended)
                 return Respond(pretended, 0, "");
+            SimulatedAuth.Require(
+                process,
+                method,
+                request.Headers.TryGetValues(Store.Protocol.AuthSetup.PasswordHeader, out var setup)
+                    ? setup.First()
+                    : null
+            );
             SimulatedAuth.Pass(
                 process,
                 method,

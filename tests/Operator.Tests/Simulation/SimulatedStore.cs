@@ -28,6 +28,9 @@ sealed record StoreProcess(string Ip, string Name, StoreGroup Group, ulong Membe
 
     public bool RequiresClientCertificate => Flags.ContainsKey("trusted-ca-file");
 
+    /// <summary>Null unless it runs with --require-auth.</summary>
+    public string? SetupPassword { get; init; }
+
     /// <summary>The flags of the backup agent beside it; null where there is none.</summary>
     public IReadOnlyDictionary<string, string>? Agent { get; init; }
 
@@ -135,8 +138,8 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
             disks[to] = disk;
     }
 
-    /// <returns>The running process, or its last words.</returns>
-    public (StoreProcess? Process, string? Exit) Start(
+    /// <returns>The running process, or how it exited.</returns>
+    public (StoreProcess? Process, SimulatedExit? Exit) Start(
         string ip,
         string claimUid,
         IReadOnlyDictionary<string, string> flags,
@@ -152,13 +155,14 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
         if (flags.ContainsKey("force-new-cluster"))
             Force(disk);
         if (disk.Group!.Find(disk.MemberId) is not { } member)
-            return (null, "the member has been permanently removed from the cluster");
+            return (null, SimulatedExit.Removed);
         member.Name = name;
         var process = new StoreProcess(ip, name, disk.Group, disk.MemberId, disk)
         {
             Certificates = certificates,
             Flags = flags,
             Agent = agent,
+            SetupPassword = flags.ContainsKey("require-auth") ? flags["auth-setup-password"] : null,
             FindsOthers =
                 flags.ContainsKey("peer-namespace")
                 || disk.Group.Members.All(other =>
@@ -213,7 +217,11 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
         Hash($"{token} {peerUrl} {group?.Committed}");
 
     /// <summary>What an empty disk may become, from the flags alone.</summary>
-    string? Enter(Disk disk, IReadOnlyDictionary<string, string> flags, IReadOnlyDictionary<string, string>? restore)
+    SimulatedExit? Enter(
+        Disk disk,
+        IReadOnlyDictionary<string, string> flags,
+        IReadOnlyDictionary<string, string>? restore
+    )
     {
         var (token, own) = (flags["initial-cluster-token"], flags["initial-advertise-peer-urls"]);
         var initial = flags["initial-cluster"].Split(',').Select(entry => entry.Split('=', 2)[1]).ToList();
@@ -222,7 +230,7 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
             : Join(disk, token, own, initial);
     }
 
-    string? Form(Disk disk, string token, List<string> initial, IReadOnlyDictionary<string, string>? restore)
+    SimulatedExit? Form(Disk disk, string token, List<string> initial, IReadOnlyDictionary<string, string>? restore)
     {
         if (groups.Any(group => group.Token == token))
             Violations.Add($"a second cluster was formed with the token {token}");
@@ -257,15 +265,15 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
 
     /// <summary>Any of the others tells who the members are now: --initial-cluster may name some that have
     /// gone.</summary>
-    string? Join(Disk disk, string token, string own, List<string> initial)
+    SimulatedExit? Join(Disk disk, string token, string own, List<string> initial)
     {
         if (initial.All(url => url == own))
-            return "store: its disk is empty, and there is nobody to join";
+            return SimulatedExit.DataMissing;
         var group = groups.LastOrDefault(group => group.Token == token && group.Leader is not null);
         if (group is null)
-            return "cannot fetch cluster info from peer urls: no member answers";
+            return new(1, "cannot fetch cluster info from peer urls: no member answers");
         if (group.Members.FirstOrDefault(member => member.PeerUrl == own) is not { } member)
-            return "couldn't find local name in the initial cluster configuration";
+            return new(1, "couldn't find local name in the initial cluster configuration");
         if (member.Started)
             Violations.Add($"{own} joined a second time under its old id, with an empty log");
         (disk.Group, disk.MemberId, disk.Applied) = (group, member.Id, 0);

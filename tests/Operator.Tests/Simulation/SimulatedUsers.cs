@@ -10,7 +10,8 @@ sealed class SimulatedUsers(TimeProvider time)
     static readonly TimeSpan TimeToLive = TimeSpan.FromMinutes(5);
 
     /// <param name="BacksUp">Has the role of backup agents.</param>
-    internal sealed record User(string Password, bool Root, bool BacksUp = false);
+    /// <param name="ReadsAndWrites">Has the role of the client certificate's user.</param>
+    internal sealed record User(string Password, bool Root, bool BacksUp = false, bool ReadsAndWrites = false);
 
     readonly Dictionary<string, Dictionary<string, (string User, DateTimeOffset Seen)>> known = new(
         StringComparer.Ordinal
@@ -18,6 +19,9 @@ sealed class SimulatedUsers(TimeProvider time)
     int tokens;
 
     public bool Enabled { get; private set; }
+
+    /// <summary>Advances with every change of users through the API.</summary>
+    public ulong Revision { get; set; } = 1;
 
     public SortedDictionary<string, User> Users { get; } = new(StringComparer.Ordinal);
 

@@ -1,4 +1,7 @@
 using System.Text.Json;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Store.Protocol.Etcdserverpb;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -12,37 +15,27 @@ public sealed class KubernetesAuthTests(KubernetesDemo demo)
 
     static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
 
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
     [Fact]
-    public async Task Root_gets_the_password_of_a_Secret_and_follows_it_while_the_cluster_grows()
+    public async Task No_client_is_served_without_authentication_and_root_follows_its_Secret()
     {
         demo.RequireKubernetes();
         try
         {
             await ApplyAsync();
-            // Nobody has allowed the operator to read Secrets here, and then there is none; the store itself starts all
-            // the same.
-            await SaysAsync("RootSecretUnreadable");
-            await Kubectl.RunAsync(
-                "create",
-                "rolebinding",
-                "store-operator-secrets",
-                "--clusterrole=store-operator-secrets",
-                "--serviceaccount=store-system:store-operator"
-            );
             await SaysAsync("RootSecretMissing");
             await OperatedCluster.UntilAsync(
                 "voter that serves",
                 status => status.TryGetProperty("readyReplicas", out var ready) && ready.GetInt32() == 1,
                 Name
             );
+            var endpoint = await demo.ClientEndpointAsync(Name);
+            await RejectsEveryClientAsync(endpoint);
+
             await Kubectl.RunAsync("create", "secret", "generic", Secret, "--from-literal=password=first");
             await UntilReadyAsync(1);
-            var endpoint = await demo.ClientEndpointAsync(Name);
-            Assert.Contains(
-                "user name is empty",
-                await RefusedAsync(endpoint, "get", "greeting"),
-                StringComparison.Ordinal
-            );
+            await ClientCertificateWorksAsync(endpoint);
             Assert.Contains(
                 "invalid user ID or password",
                 await RefusedAsync(endpoint, "--user", "root:guess", "get", "greeting"),
@@ -108,8 +101,44 @@ public sealed class KubernetesAuthTests(KubernetesDemo demo)
         {
             await Kubectl.RunAsync("delete", "storecluster", Name, "--ignore-not-found", "--timeout=60s");
             await Kubectl.RunAsync("delete", "secret", Secret, "--ignore-not-found");
-            await Kubectl.RunAsync("delete", "rolebinding", "store-operator-secrets", "--ignore-not-found");
         }
+    }
+
+    /// <summary>The client has a valid certificate, and no NetworkPolicy is in its way. The headless Service and
+    /// per-member Services lead to the pod's address too.</summary>
+    static async Task RejectsEveryClientAsync(ClientEndpoint service)
+    {
+        var pod = (await Kubectl.GetAsync("pod", $"{Name}-1-0")).GetProperty("status").GetProperty("podIP");
+        foreach (var endpoint in new[] { service.AtPod(pod.GetString()!), service })
+        {
+            using var channel = GrpcChannel.ForAddress(
+                endpoint.Url,
+                new() { HttpHandler = endpoint.Dial(), DisposeHttpClient = true }
+            );
+            // kube-proxy may not have the Service's endpoint yet.
+            for (var deadline = DateTime.UtcNow + Soon; ; await Task.Delay(200, Token))
+            {
+                var rejected = await Assert.ThrowsAsync<RpcException>(async () =>
+                    await new Auth.AuthClient(channel).UserAddAsync(
+                        new() { Name = "intruder" },
+                        deadline: deadline,
+                        cancellationToken: Token
+                    )
+                );
+                if (rejected.Status.Detail == "etcdserver: authentication is required, and is not enabled yet")
+                    break;
+                Assert.True(DateTime.UtcNow < deadline, $"{endpoint.Url}: {rejected.Status}");
+            }
+        }
+    }
+
+    /// <summary>Without a password, as kube-apiserver uses it.</summary>
+    static async Task ClientCertificateWorksAsync(ClientEndpoint endpoint)
+    {
+        (await endpoint.EtcdctlAsync(["put", "/registry/key", "value"])).Succeeded();
+        (await endpoint.EtcdctlAsync(["compaction", "2"])).Succeeded();
+        (await endpoint.EtcdctlAsync(["endpoint", "status"])).Succeeded();
+        Assert.Contains("permission denied", await RefusedAsync(endpoint, "user", "list"), StringComparison.Ordinal);
     }
 
     static Task ApplyAsync() =>

@@ -38,7 +38,7 @@ public sealed class KubernetesBadInputTests(KubernetesDemo demo, ITestOutputHelp
             {"storage": {"size": "1Gi", "storageClassName": "none", "retentionPolicy": {"whenDeleted": "Delete"}}}
             """
         ),
-        ("no-quota", "QuotaExceeded", "exceeded quota: none", "{}"),
+        ("no-quota", "PodRejected", "exceeded quota: none", "{}"),
         ("no-image", "ImagePullFailed", "registry.invalid/store:none", """{"image": "registry.invalid/store:none"}"""),
         (
             "no-root",

@@ -1,0 +1,73 @@
+using k8s.Models;
+
+namespace Operator.Core;
+
+/// <summary>Requests and limits of the operator's containers.</summary>
+/// <remarks>The defaults include limits, because a ResourceQuota on limits rejects containers without them, and fit a
+/// LimitRange of 512Mi. A resource gets defaults only if the spec sets neither its request nor its limit. So a default
+/// never conflicts with a user's value, and a request alone means no limit, as elsewhere in Kubernetes.</remarks>
+public static class ContainerResources
+{
+    const string Cpu = "cpu",
+        Memory = "memory";
+
+    const decimal MiB = 1 << 20,
+        DefaultMemoryLimit = 512 * MiB;
+
+    /// <summary>Also for the restore and migrate init containers, which then add nothing to the pod's total.</summary>
+    public static V1ResourceRequirements Store(StoreClusterSpec spec) =>
+        Build(spec.Resources, (Cpu, new("100m"), new("1")), (Memory, new("256Mi"), Bytes(DefaultMemoryLimit)));
+
+    /// <summary>The agent follows the store. A CPU request keeps backups going on a busy node. It needs the store's
+    /// memory limit to verify a restore, and always has one so that it cannot exhaust the node.</summary>
+    public static V1ResourceRequirements Agent(StoreClusterSpec spec)
+    {
+        var store = Store(spec);
+        decimal? Amount(IDictionary<string, ResourceQuantity>? list, string name) =>
+            list?.TryGetValue(name, out var quantity) == true ? quantity.ToDecimal() : null;
+        var cpuLimit = Amount(store.Limits, Cpu);
+        var memoryLimit = Amount(store.Limits, Memory)
+            ?? Math.Max(Amount(store.Requests, Memory) ?? 0, DefaultMemoryLimit);
+        return Build(
+            spec.Backup!.Resources,
+            (Cpu, Cores((Amount(store.Requests, Cpu) ?? cpuLimit) / 10)!, Cores(cpuLimit / 4)),
+            (Memory, Bytes(Math.Min(64 * MiB, memoryLimit)), Bytes(memoryLimit))
+        );
+    }
+
+    /// <summary>Added to every rejection of a pod, because Kubernetes gives the cause only as text.</summary>
+    public static string Advice(V1PodSpec pod) =>
+        "for a ResourceQuota or LimitRange, set spec.resources"
+        + (
+            pod.Containers.Any(container => container.Name == AgentContainer.Name)
+                ? $", and spec.backup.resources for container {AgentContainer.Name}"
+                : ""
+        );
+
+    static V1ResourceRequirements Build(
+        ResourcesSpec? spec,
+        params (string Name, ResourceQuantity Request, ResourceQuantity? Limit)[] defaults
+    )
+    {
+        var (requests, limits) = (Quantities(spec?.Requests), Quantities(spec?.Limits));
+        foreach (var (name, request, limit) in defaults)
+            if (!limits.ContainsKey(name) && requests.TryAdd(name, request) && limit is not null)
+                limits[name] = limit;
+        return new V1ResourceRequirements
+        {
+            Requests = requests.Count > 0 ? requests : null,
+            Limits = limits.Count > 0 ? limits : null,
+        };
+    }
+
+    static SortedDictionary<string, ResourceQuantity> Quantities(IReadOnlyDictionary<string, Quantity>? list) =>
+        new(
+            list?.ToDictionary(pair => pair.Key, pair => pair.Value.ToResourceQuantity()) ?? [],
+            StringComparer.Ordinal
+        );
+
+    static ResourceQuantity Bytes(decimal bytes) => new($"{(long)(bytes / 1024)}Ki");
+
+    static ResourceQuantity? Cores(decimal? cores) =>
+        cores is { } some ? new($"{(long)Math.Ceiling(some * 1000)}m") : null;
+}

@@ -1,0 +1,102 @@
+using k8s;
+using k8s.Models;
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>The default resources against a real API server's ResourceQuota and LimitRange admission.</summary>
+[Collection<ControlPlaneTests>]
+public sealed class KubernetesQuotaTests(ControlPlane plane)
+{
+    static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("plain")]
+    [InlineData("backup")]
+    [InlineData("restore")]
+    [InlineData("etcd")]
+    public async Task Three_members_fit_a_quota_on_limits_and_a_LimitRange_of_512Mi(string sample)
+    {
+        plane.Require();
+        var space = $"{plane.Namespace}-{sample}";
+        await plane.Client.CoreV1.CreateNamespaceAsync(
+            new() { Metadata = new() { Name = space } },
+            cancellationToken: Stop
+        );
+        try
+        {
+            await RestrictAsync(space);
+            foreach (var number in new[] { 1, 2, 3 })
+                await plane.Client.CoreV1.CreateNamespacedPodAsync(Pod(sample, number), space, cancellationToken: Stop);
+        }
+        finally
+        {
+            await plane.Client.CoreV1.DeleteNamespaceAsync(space, cancellationToken: Stop);
+        }
+    }
+
+    static V1Pod Pod(string sample, int number)
+    {
+        var path = Repository.At("tests", "Operator.Tests", "Golden", sample, "storecluster.yaml");
+        var cluster = Yaml.Read<StoreCluster>(File.ReadAllText(path));
+        cluster.Metadata.NamespaceProperty = "shop";
+        cluster = cluster with
+        {
+            Spec = cluster.Spec with
+            {
+                Resources = null,
+                Backup = cluster.Spec.Backup is { } backup ? backup with { Resources = null } : null,
+                PodTemplate = null,
+            },
+        };
+        var member = new MemberName(cluster.Metadata.Name, number);
+        // The first member's pod, which has the init containers.
+        var ticket = new Ticket(TicketKind.Form, "");
+        var pod = MemberStatefulSet.Build(cluster, member, ticket, "token", "localhost/store:dev").Spec.Template.Spec;
+        pod.Volumes.Add(
+            new()
+            {
+                Name = "data",
+                PersistentVolumeClaim = new() { ClaimName = member.Claim },
+            }
+        );
+        return new()
+        {
+            Metadata = new() { Name = member.Pod },
+            Spec = pod,
+        };
+    }
+
+    async Task RestrictAsync(string space)
+    {
+        var core = plane.Client.CoreV1;
+        await core.CreateNamespacedResourceQuotaAsync(
+            KubernetesYaml.Deserialize<V1ResourceQuota>(
+                """
+                metadata: { name: ordinary }
+                spec:
+                  hard: { requests.cpu: 500m, requests.memory: 1Gi, limits.cpu: "4", limits.memory: 3Gi }
+                """
+            ),
+            space,
+            cancellationToken: Stop
+        );
+        await ControlPlane.UntilAsync("the quota and the ServiceAccount are in effect", async () =>
+            (await core.ReadNamespacedResourceQuotaAsync("ordinary", space)).Status?.Used is not null
+            && (await core.ListNamespacedServiceAccountAsync(space)).Items.Count > 0
+        );
+        // Only a maximum for memory: it sets no default CPU limit that could satisfy the quota in our place.
+        await core.CreateNamespacedLimitRangeAsync(
+            KubernetesYaml.Deserialize<V1LimitRange>(
+                """
+                metadata: { name: ordinary }
+                spec:
+                  limits: [{ type: Container, max: { memory: 512Mi } }]
+                """
+            ),
+            space,
+            cancellationToken: Stop
+        );
+    }
+}
