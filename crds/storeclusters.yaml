@@ -4471,7 +4471,7 @@ spec:
                         description: When it was gone.
                       reason:
                         type: string
-                        description: "Why, in one word: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedElsewhere, Restored or Repaired."
+                        description: "Why, in one word: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedElsewhere, ReplacedOnRequest, Restored or Repaired."
                       message:
                         type: string
                         description: Why, in a sentence.

@@ -14,10 +14,9 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
         DefaultValueFactory = _ => true,
     };
 
-    public static readonly Option<TimeSpan> Timeout = new("--timeout")
+    public static readonly Option<TimeSpan?> Timeout = new("--timeout")
     {
-        Description = "How long to wait, such as 90s or 1h30m",
-        DefaultValueFactory = _ => TimeSpan.FromHours(1),
+        Description = "How long to wait, such as 90s or 1h30m [default: 1h]",
         CustomParser = ParseDuration,
     };
 
@@ -34,7 +33,7 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
         {
             { Status: "True" } when hasHappened => new(Done: true, outcome),
             // Ready stays True while a request waits, such as for an update window.
-            { Status: "True" } => new(Done: false, cluster.Status!.Blocked?.FirstOrDefault()?.Message, current),
+            { Status: "True" } => new(Done: false, cluster.Status!.Blocked?.ElementAtOrDefault(0)?.Message, current),
             var ready => new(Done: false, ready?.Message, current),
         };
     }
@@ -68,13 +67,13 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
                 stalledFor.Restart();
             else if (stalledFor.Elapsed >= StalledGrace)
                 throw new PluginException($"{item.Kind} {item.Name()} is stalled: {stalled.Message}");
-            if (elapsed.Elapsed >= run.Parsed.GetValue(Timeout))
+            if (elapsed.Elapsed >= (run.Parsed.GetValue(Timeout) ?? TimeSpan.FromHours(1)))
                 throw new PluginException($"timed out waiting for {item.Kind} {item.Name()}: {message}");
         }
     }
 
     /// <summary>kubectl's 1h30m is the time part of the ISO 8601 duration PT1H30M.</summary>
-    static TimeSpan ParseDuration(ArgumentResult result)
+    static TimeSpan? ParseDuration(ArgumentResult result)
     {
         try
         {

@@ -30,5 +30,5 @@ static partial class Terminal
     public static string Escape(string text) => Invisible.Replace(text, found => $"\\u{(int)found.Value[0]:x4}");
 
     [GeneratedRegex(@"[\p{Cc}\p{Cf}-[\n\t]]", RegexOptions.NonBacktracking)]
-    private static partial Regex Invisible { get; }
+    static partial Regex Invisible { get; }
 }

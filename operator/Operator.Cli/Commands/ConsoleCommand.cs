@@ -12,7 +12,9 @@ static class ConsoleCommand
         using var proxy = new ConsoleProxy(token => tunnel.ConnectAsync(SslApplicationProtocol.Http11, token));
         Terminal.Print(proxy.Link);
         Terminal.Note("The link works in one browser. Press Ctrl-C to close the console.");
-        if (ChildProcess.Find(OperatingSystem.IsMacOS() ? "open" : "xdg-open") is { } opener)
+        // Without a desktop, xdg-open would spend the link on a text browser.
+        var hasDesktop = OperatingSystem.IsMacOS() || Environment.GetEnvironmentVariable("DISPLAY") is not null;
+        if (hasDesktop && ChildProcess.Find(OperatingSystem.IsMacOS() ? "open" : "xdg-open") is { } opener)
             Process.Start(opener, [proxy.Link]).Dispose();
         await proxy.ServeAsync(run.Cancellation);
     }

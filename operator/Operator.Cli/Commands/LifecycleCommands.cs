@@ -5,9 +5,13 @@ static class LifecycleCommands
     public static async Task RestartAsync(Invocation run)
     {
         var (cluster, now) = (await run.ActiveClusterAsync(), Terminal.Time(DateTime.UtcNow));
-        await run.Kubectl.AnnotateAsync(cluster, "kubectl.kubernetes.io/restartedAt", now);
+        await run.Kubectl.AnnotateAsync(cluster, Annotations.RestartedAt, now);
         await Progress.FollowAsync(run, cluster, "rolling restart requested", current =>
-            Progress.Of(current, "All members are restarted and ready.")
+            Progress.Of(
+                current,
+                "Restarted.",
+                current.Status?.RestartedAt == current.GetAnnotation(Annotations.RestartedAt)
+            )
         );
     }
 

@@ -52,9 +52,9 @@ static partial class Redaction
 
     /// <summary>A URL's user and password.</summary>
     [GeneratedRegex("""://[^/@\s"]+@""", RegexOptions.NonBacktracking)]
-    private static partial Regex UrlUser { get; }
+    static partial Regex UrlUser { get; }
 
     /// <summary>A URL's query, which may be a signature.</summary>
     [GeneratedRegex("""(?<path>://[^?\s"]+\?)[^\s"\\]+""", RegexOptions.NonBacktracking)]
-    private static partial Regex UrlQuery { get; }
+    static partial Regex UrlQuery { get; }
 }

@@ -24,5 +24,5 @@ static partial class ObjectName
     static string Invalid(string name) => $"\"{name}\" is not a valid name of a Kubernetes object.";
 
     [GeneratedRegex(@"\A[a-z0-9][-.a-z0-9]{0,252}\z", RegexOptions.NonBacktracking)]
-    private static partial Regex Pattern { get; }
+    static partial Regex Pattern { get; }
 }

@@ -10,13 +10,10 @@ namespace Operator.Cli;
 /// <summary>The cluster's client certificate and CAs, and the name that the member must prove.</summary>
 sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStreamCertificateContext certificate)
 {
-    /// <returns>Null if clients use plaintext.</returns>
-    public static async Task<ClientTls?> LoadAsync(Kubectl kubectl, StoreCluster cluster, MemberName member)
+    public static async Task<ClientTls> LoadAsync(Kubectl kubectl, StoreCluster cluster, MemberName member)
     {
-        if (cluster.Status?.Endpoints is [var endpoint, ..] && endpoint.StartsWith("http:", StringComparison.Ordinal))
-            return null;
         // Not status.clientSecretName, which could be made to name any Secret.
-        var name = cluster.Spec.Issuer(TlsSide.Client)?.Provided is { } provided
+        var name = cluster.Spec.Issuer(TlsSide.Client).Provided is { } provided
             ? (provided.Operator ?? provided.Member).Name
             : CertificateNames.Applications(cluster.Name());
         var secret = await kubectl.GetAsync<V1Secret>(name, $"the client certificate in Secret {name} is required");

@@ -21,17 +21,18 @@ sealed class MemberTunnel(Kubectl kubectl, MemberName member, ClientTls? tls) : 
     public static async Task<MemberTunnel> OpenAsync(Invocation run, StoreCluster cluster)
     {
         var (name, wanted) = (cluster.Name(), run.Parsed.GetValue(Member));
-        var member = (await MemberPod.ListAsync(run.Kubectl, cluster))
+        var chosen = (await MemberPod.ListAsync(run.Kubectl, cluster))
             .Where(pod => wanted is null ? pod.Ready : pod.Member.ToString() == wanted)
-            .MaxBy(pod => pod.Member.ToString() == cluster.Status?.Leader)
-            ?.Member;
-        if (member is null)
+            .MaxBy(pod => pod.Member.ToString() == cluster.Status?.Leader);
+        if (chosen is not var (member, memberPod))
         {
             var missing = wanted is null ? "ready member" : $"pod of member {wanted}";
             throw new PluginException($"StoreCluster {name} has no {missing}; see kubectl storecluster status {name}");
         }
 
-        return new(run.Kubectl, member.Value, await ClientTls.LoadAsync(run.Kubectl, cluster, member.Value));
+        // The pod decides, because it may not run the spec's client mode yet.
+        var usesTls = ClientModes.ServesTls(memberPod, TlsSide.Client);
+        return new(run.Kubectl, member, usesTls ? await ClientTls.LoadAsync(run.Kubectl, cluster, member) : null);
     }
 
     public async Task<Stream> ConnectAsync(SslApplicationProtocol protocol, CancellationToken cancellation)

@@ -304,7 +304,7 @@ public sealed record RemovedMemberStatus
     [JsonPropertyName("reason")]
     [Doc(
         "Why, in one word: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedElsewhere,"
-            + " Restored or Repaired."
+            + " ReplacedOnRequest, Restored or Repaired."
     )]
     public required Reason Reason { get; init; }
 

@@ -176,6 +176,16 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Restart_is_complete_only_when_the_status_confirms_it()
+    {
+        await CreateClusterAsync();
+        var restart = plugin.Start("restart orders");
+        Assert.Contains("waiting", await restart.StandardError.ReadLineAsync(Stop), StringComparison.Ordinal);
+        await SetStatusAsync(new { restartedAt = (await ReadAsync()).GetAnnotation(Annotations.RestartedAt) });
+        Assert.EndsWith("Restarted.\n", (await PluginSandbox.FinishAsync(restart)).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Transfer_leader_chooses_a_follower_and_names_the_current_term()
     {
         await CreateClusterAsync();
@@ -351,8 +361,9 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     /// issuer.</summary>
     async Task<FakeMember> ServeAsync(string scheme, ForeignAuthority issuer)
     {
-        await CreateMemberAsync(await CreateClusterAsync("""{"auth": {"rootSecretRef": {"name": "root"}}}"""));
-        await SetStatusAsync(new { endpoints = new[] { $"{scheme}://orders:2379" }, clientSecretName = "root" });
+        await CreateMemberAsync(await CreateClusterAsync("""{"auth": {"rootSecretRef": {"name": "root"}}}"""), scheme);
+        // The plugin must not follow this.
+        await SetStatusAsync(new { clientSecretName = "root" });
         var root = new V1Secret
         {
             Metadata = new() { Name = "root" },
@@ -414,7 +425,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             lastTransitionTime = "2026-01-01T00:00:00Z",
         };
 
-    async Task CreateMemberAsync(StoreCluster cluster)
+    async Task CreateMemberAsync(StoreCluster cluster, string scheme = "https")
     {
         var labels = Labels.OfCluster("orders");
         var set = new V1StatefulSet
@@ -431,7 +442,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
                 Template = new()
                 {
                     Metadata = new() { Labels = labels },
-                    Spec = Pod,
+                    Spec = Pod(scheme),
                 },
             },
         };
@@ -439,7 +450,19 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         await MarkReadyAsync("orders-1-0");
     }
 
-    static V1PodSpec Pod => new() { Containers = [new() { Name = "store", Image = "store" }] };
+    static V1PodSpec Pod(string scheme = "https") =>
+        new()
+        {
+            Containers =
+            [
+                new()
+                {
+                    Name = "store",
+                    Image = "store",
+                    Args = [$"--listen-client-urls={scheme}://0.0.0.0:2379"],
+                },
+            ],
+        };
 
     async Task CreatePodAsync(string pod, Dictionary<string, string> labels)
     {
@@ -451,7 +474,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
                 NamespaceProperty = Namespace,
                 Labels = labels,
             },
-            Spec = Pod,
+            Spec = Pod(),
         };
         // Admission rejects pods until the namespace has its default ServiceAccount.
         await ControlPlane.UntilAsync($"pod {pod} is created", async () =>

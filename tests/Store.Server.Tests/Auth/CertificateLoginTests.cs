@@ -71,6 +71,17 @@ public sealed class CertificateLoginTests : IDisposable
         Assert.Equal(400, await AskAsync("/v3beta/kv/range"));
         Assert.Equal(200, await AskAsync("/health"));
 
+        // The console gets past this check, but has no permissions until it authenticates with a password.
+        using var console = TlsClientTests.Http(rootCertificate);
+        console.DefaultRequestHeaders.Add("Sec-Fetch-Site", "same-origin");
+        using var range = new StringContent("""{"key":"YQ=="}""");
+        using var anonymous = await console.PostAsync(store.Url + "/v3/kv/range", range, Token);
+        Assert.Contains(
+            "user name is empty",
+            await anonymous.Content.ReadAsStringAsync(Token),
+            StringComparison.Ordinal
+        );
+
         async Task<int> AskAsync(string path)
         {
             using var response = await (

@@ -39,6 +39,8 @@ sealed class BrowserGuard(HttpOptions options, IEnumerable<Uri> ownUrls)
         return $"this store is not known as {host}; if it is, name it in --host-whitelist or --advertise-client-urls\n";
     }
 
+    public static bool IsOwnPage(HttpRequest request) => request.Headers[Site] == "same-origin";
+
     bool IsAllowed(string origin) => options.OriginsAreGiven && (origins.Contains("*") || origins.Contains(origin));
 
     /// <summary>What listens at another port of the same host ("same-site") is somebody else, too.</summary>

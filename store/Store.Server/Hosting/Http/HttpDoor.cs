@@ -32,7 +32,8 @@ sealed class HttpDoor(HttpOptions options, BrowserGuard guard, AccessControl acc
         {
             if (guard.Refusal(http) is { } reason)
                 return PlainAnswer.WriteAsync(http, StatusCodes.Status403Forbidden, PlainAnswer.Text, reason);
-            if (access.IsNamedByCertificate(http))
+            // The console authenticates with a password. Its certificate only satisfies --client-cert-auth.
+            if (access.IsNamedByCertificate(http) && !BrowserGuard.IsOwnPage(http.Request))
                 return RefuseNamedAsync(http);
         }
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
+using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -39,6 +40,50 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, OperatedCluster c
                 );
             }
         });
+
+    [Fact]
+    public Task The_plugin_runs_etcdctl_transfers_leadership_restarts_and_replaces_a_member() =>
+        cluster.UnderWritesAsync(output, async () =>
+        {
+            await PluginAsync("etcdctl", "--", "put", "greeting", "hello");
+
+            var before = await OperatedCluster.StatusAsync();
+            var follower = OperatedCluster
+                .Members(before)
+                .First(member => member != before.GetProperty("leader").GetString());
+            await PluginAsync("transfer-leader", follower);
+            Assert.Equal(follower, (await OperatedCluster.StatusAsync()).GetProperty("leader").GetString());
+
+            var pods = await PodUidsAsync();
+            await PluginAsync("restart");
+            Assert.Empty(pods.Intersect(await PodUidsAsync()));
+
+            await PluginAsync("replace-member", follower, "--yes");
+            Assert.DoesNotContain(follower, OperatedCluster.Members(await OperatedCluster.StatusAsync()));
+            await OperatedCluster.UntilAsync("three ready members", status => OperatedCluster.ReadyWith(status, 3));
+            Assert.Equal("greeting\nhello\n", await PluginAsync("etcdctl", "--", "get", "greeting"));
+        });
+
+    async Task<string> PluginAsync(string verb, params string[] arguments)
+    {
+        var plugin = Path.Combine(Binaries.RepositoryRoot, "operator/Operator.Cli/bin/Release/net10.0");
+        var path = $"{plugin}:{Path.GetDirectoryName(Binaries.Etcdctl)}:{Environment.GetEnvironmentVariable("PATH")}";
+        var result = await Shell.RunAsync(
+            "kubectl",
+            ["storecluster", verb, OperatedCluster.Name, .. arguments],
+            new Dictionary<string, string> { ["PATH"] = path },
+            TimeSpan.FromMinutes(4),
+            cancellationToken: Stop
+        );
+        output.WriteLine($"{verb}: {result}");
+        return result.Succeeded().Output;
+    }
+
+    static async Task<string[]> PodUidsAsync()
+    {
+        var members = $"--selector=storecluster.io/cluster={OperatedCluster.Name}";
+        return (await Kubectl.RunAsync("get", "pods", members, "-o", "jsonpath={.items[*].metadata.uid}")).Split(' ');
+    }
 
     [Fact]
     public Task A_deleted_pod_comes_back_as_the_same_member() => cluster.UnderWritesAsync(output, async () =>
