@@ -62,6 +62,7 @@ soak: export CRASH_STRIDE ?= 1
 soak: export STALE_VIEW_SEEDS ?= 20
 soak: export FLEET_REST_SECONDS ?= 600
 soak: export SPEC_WALKS ?= 50
+soak: export APPLY_WALKS ?= 100
 soak: export RESTORE_WALKS ?= 50
 soak: export HOSTILE_SECONDS ?= 60
 soak: export EXPLICIT ?= on

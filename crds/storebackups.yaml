@@ -5,7 +5,7 @@ metadata:
   name: storebackups.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "887b4681b8de5e11"
+    storecluster.io/schema-hash: "0ce8c739843ae041"
 spec:
   group: storecluster.io
   names:
@@ -121,33 +121,21 @@ spec:
                               type: string
                               description: "Name of the bucket. It has to be there. Example: backups."
                               pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
-                                  message: write it like backups
                               maxLength: 63
                             prefix:
                               type: string
-                              description: What names of objects begin with, such as backups/payments.
-                              pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
-                                  message: write it like backups/payments
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                               maxLength: 512
                             endpoint:
                               type: string
                               description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
-                              pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$')"
-                                  message: "write it like https://minio.example:9000"
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                               maxLength: 253
                             region:
                               type: string
                               description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
-                              pattern: "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')"
-                                  message: write it like eu-west-1
+                              pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                               maxLength: 63
                             pathStyle:
                               type: boolean
@@ -159,9 +147,6 @@ spec:
                                   type: string
                                   description: "Name of an object in the same namespace. Example: payments."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
                                   maxLength: 253
                               required:
                                 - name
@@ -173,17 +158,11 @@ spec:
                                   type: string
                                   description: "Name of a Secret in the same namespace. Example: payments."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
                                   maxLength: 253
                                 key:
                                   type: string
                                   description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
                                   pattern: "^[-._a-zA-Z0-9]+$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                      message: write it like ca.crt
                                   maxLength: 253
                               required:
                                 - name
@@ -201,15 +180,9 @@ spec:
                                   type: string
                                   description: Id or ARN of the key, such as alias/backups; the account's own when absent.
                                   pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
-                                      message: write it like alias/backups
                                   maxLength: 2048
                               required:
                                 - algorithm
-                              x-kubernetes-validations:
-                                - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
-                                  message: "kmsKeyID goes with algorithm: aws:kms"
                               description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
                           required:
                             - bucket
@@ -221,33 +194,21 @@ spec:
                               type: string
                               description: "Name of the container. It has to be there. Example: backups."
                               pattern: "^[a-z0-9](-?[a-z0-9])*$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
-                                  message: write it like backups
                               maxLength: 63
                             prefix:
                               type: string
-                              description: What names of objects begin with, such as backups/payments.
-                              pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
-                                  message: write it like backups/payments
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                               maxLength: 512
                             account:
                               type: string
                               description: "The storage account, unless the credentials name it. Example: payments."
                               pattern: "^[a-z0-9]+$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]+$')"
-                                  message: write it like payments
                               maxLength: 24
                             endpoint:
                               type: string
                               description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
-                              pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$')"
-                                  message: "write it like https://payments.blob.core.windows.net"
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                               maxLength: 253
                             credentialsSecretRef:
                               type: object
@@ -256,9 +217,6 @@ spec:
                                   type: string
                                   description: "Name of an object in the same namespace. Example: payments."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
                                   maxLength: 253
                               required:
                                 - name
@@ -274,16 +232,10 @@ spec:
                               type: string
                               description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like backups
                               maxLength: 253
                           required:
                             - claimName
                           description: A volume that every member mounts.
-                      x-kubernetes-validations:
-                        - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                          message: a backup target is one of s3, azure and volume
                       description: Where backups are kept.
                     encryptionKeySecretRef:
                       type: object
@@ -292,17 +244,11 @@ spec:
                           type: string
                           description: "Name of a Secret in the same namespace. Example: payments."
                           pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                              message: write it like payments
                           maxLength: 253
                         key:
                           type: string
                           description: "Key of its data. Default: key."
                           pattern: "^[-._a-zA-Z0-9]+$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                              message: write it like key
                           maxLength: 253
                       required:
                         - name

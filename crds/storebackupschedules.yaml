@@ -5,7 +5,7 @@ metadata:
   name: storebackupschedules.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: ce33b710889067f9
+    storecluster.io/schema-hash: "93d37a5016afc1ce"
 spec:
   group: storecluster.io
   names:
@@ -92,8 +92,18 @@ spec:
                   x-kubernetes-validations:
                     - rule: "self.matches('^[-0-9A-Za-z*,/?#@ ]+$')"
                       message: "write it like 0 2 * * *"
-                    - rule: "!self.matches('^ *([^ ]+ +){5}[^ ]+ *$')"
-                      message: "a schedule has five fields; leave out the seconds, as in 0 2 * * *"
+                    - rule: "self.matches('(?i)^ *(([^ @]+ +){4}[^ @]+|@(hourly|daily|midnight|weekly|monthly|yearly|annually)) *$')"
+                      message: "must have five fields and no seconds, such as 0 2 * * *, or be a macro such as @daily"
+                    - rule: "!self.matches('^ *([^ ]+ +){0}([^ ]*[-,])?([6-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
+                      message: the minute must be 0 to 59
+                    - rule: "!self.matches('^ *([^ ]+ +){1}([^ ]*[-,])?(2[4-9]|[3-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
+                      message: the hour must be 0 to 23
+                    - rule: "!self.matches('^ *([^ ]+ +){2}([^ ]*[-,])?(0+|3[2-9]|[4-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
+                      message: the day of month must be 1 to 31
+                    - rule: "!self.matches('^ *([^ ]+ +){3}([^ ]*[-,])?(0+|1[3-9]|[2-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
+                      message: the month must be 1 to 12
+                    - rule: "!self.matches('^ *([^ ]+ +){4}([^ ]*[-,])?([89]|[1-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
+                      message: the day of week must be 0 to 7
                   maxLength: 100
                 timeZone:
                   type: string
@@ -102,6 +112,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: "self.matches('^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$')"
                       message: write it like Europe/Lisbon
+                    - rule: "timestamp('2000-01-01T00:00:00Z').getHours(self) >= 0"
+                      message: must be an IANA time zone, such as Europe/Lisbon or UTC
                   maxLength: 64
                 suspend:
                   type: boolean
@@ -136,6 +148,7 @@ spec:
                       minimum: 0
                       maximum: 1000
                   description: "How many StoreBackups that ended are kept. At the location nothing is removed with them: that is spec.backup.retention of the StoreCluster."
+                  nullable: true
                 timeoutSeconds:
                   type: integer
                   format: int32
@@ -222,3 +235,6 @@ spec:
                 observedGeneration: -1
           required:
             - spec
+          x-kubernetes-validations:
+            - rule: "size(self.metadata.name) <= 240"
+              message: metadata.name must be at most 240 characters, because the names of StoreBackups are derived from it

@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "0e1bc0fa99142e91"
+    storecluster.io/schema-hash: f01ed3ad599f7b02
 spec:
   group: storecluster.io
   names:
@@ -107,26 +107,26 @@ spec:
                           maxLength: 63
                         prefix:
                           type: string
-                          description: What names of objects begin with, such as backups/payments.
-                          pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
+                          description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                          pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                           x-kubernetes-validations:
-                            - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
+                            - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
                               message: write it like backups/payments
                           maxLength: 512
                         endpoint:
                           type: string
                           description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
-                          pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$"
+                          pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                           x-kubernetes-validations:
-                            - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$')"
+                            - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
                               message: "write it like https://minio.example:9000"
                           maxLength: 253
                         region:
                           type: string
                           description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
-                          pattern: "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$"
+                          pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                           x-kubernetes-validations:
-                            - rule: "self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')"
+                            - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
                               message: write it like eu-west-1
                           maxLength: 63
                         pathStyle:
@@ -207,10 +207,10 @@ spec:
                           maxLength: 63
                         prefix:
                           type: string
-                          description: What names of objects begin with, such as backups/payments.
-                          pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
+                          description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                          pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                           x-kubernetes-validations:
-                            - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
+                            - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
                               message: write it like backups/payments
                           maxLength: 512
                         account:
@@ -224,9 +224,9 @@ spec:
                         endpoint:
                           type: string
                           description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
-                          pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$"
+                          pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                           x-kubernetes-validations:
-                            - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$')"
+                            - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
                               message: "write it like https://payments.blob.core.windows.net"
                           maxLength: 253
                         credentialsSecretRef:
@@ -265,6 +265,7 @@ spec:
                     - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
                       message: a backup target is one of s3, azure and volume
                   description: Where the backups are, when they are not the StoreCluster's own.
+                  nullable: true
                 encryptionKeySecretRef:
                   type: object
                   properties:
@@ -298,10 +299,12 @@ spec:
                 time:
                   type: string
                   description: "The state of this moment, with its zone, such as 2026-11-27T20:34:00Z, and nothing that was written later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
-                  pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                  pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
                   x-kubernetes-validations:
-                    - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$')"
+                    - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$')"
                       message: "write it like 2026-11-27T20:34:00Z"
+                    - rule: "!self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')"
+                      message: "must be a valid date and time, such as 2026-11-27T20:34:00Z"
                   maxLength: 33
                 revision:
                   type: integer
@@ -372,9 +375,6 @@ spec:
                           type: string
                           description: "Name of an object in the same namespace. Example: payments."
                           pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                              message: write it like payments
                           maxLength: 253
                       required:
                         - name
@@ -389,33 +389,21 @@ spec:
                               type: string
                               description: "Name of the bucket. It has to be there. Example: backups."
                               pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
-                                  message: write it like backups
                               maxLength: 63
                             prefix:
                               type: string
-                              description: What names of objects begin with, such as backups/payments.
-                              pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
-                                  message: write it like backups/payments
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                               maxLength: 512
                             endpoint:
                               type: string
                               description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
-                              pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$')"
-                                  message: "write it like https://minio.example:9000"
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                               maxLength: 253
                             region:
                               type: string
                               description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
-                              pattern: "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')"
-                                  message: write it like eu-west-1
+                              pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                               maxLength: 63
                             pathStyle:
                               type: boolean
@@ -427,9 +415,6 @@ spec:
                                   type: string
                                   description: "Name of an object in the same namespace. Example: payments."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
                                   maxLength: 253
                               required:
                                 - name
@@ -441,17 +426,11 @@ spec:
                                   type: string
                                   description: "Name of a Secret in the same namespace. Example: payments."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
                                   maxLength: 253
                                 key:
                                   type: string
                                   description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
                                   pattern: "^[-._a-zA-Z0-9]+$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                      message: write it like ca.crt
                                   maxLength: 253
                               required:
                                 - name
@@ -469,15 +448,9 @@ spec:
                                   type: string
                                   description: Id or ARN of the key, such as alias/backups; the account's own when absent.
                                   pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
-                                      message: write it like alias/backups
                                   maxLength: 2048
                               required:
                                 - algorithm
-                              x-kubernetes-validations:
-                                - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
-                                  message: "kmsKeyID goes with algorithm: aws:kms"
                               description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
                           required:
                             - bucket
@@ -489,33 +462,21 @@ spec:
                               type: string
                               description: "Name of the container. It has to be there. Example: backups."
                               pattern: "^[a-z0-9](-?[a-z0-9])*$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
-                                  message: write it like backups
                               maxLength: 63
                             prefix:
                               type: string
-                              description: What names of objects begin with, such as backups/payments.
-                              pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
-                                  message: write it like backups/payments
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                               maxLength: 512
                             account:
                               type: string
                               description: "The storage account, unless the credentials name it. Example: payments."
                               pattern: "^[a-z0-9]+$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]+$')"
-                                  message: write it like payments
                               maxLength: 24
                             endpoint:
                               type: string
                               description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
-                              pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$')"
-                                  message: "write it like https://payments.blob.core.windows.net"
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                               maxLength: 253
                             credentialsSecretRef:
                               type: object
@@ -524,9 +485,6 @@ spec:
                                   type: string
                                   description: "Name of an object in the same namespace. Example: payments."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
                                   maxLength: 253
                               required:
                                 - name
@@ -542,16 +500,10 @@ spec:
                               type: string
                               description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like backups
                               maxLength: 253
                           required:
                             - claimName
                           description: A volume that every member mounts.
-                      x-kubernetes-validations:
-                        - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                          message: a backup target is one of s3, azure and volume
                       description: Where the backups are, when no StoreBackup is named.
                     snapshot:
                       type: object
@@ -560,9 +512,6 @@ spec:
                           type: string
                           description: "Where the file is, such as https://files.example/etcd.db. Its server needs a public address, unless the operator allows the URL (--allowed-snapshot-urls)."
                           pattern: "^https://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?/[A-Za-z0-9/._~%!$&()*+,;=:@?-]+$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^https://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?/[A-Za-z0-9/._~%!$&()*+,;=:@?-]+$')"
-                              message: "write it like https://files.example/etcd.db"
                           maxLength: 2048
                         credentialsSecretRef:
                           type: object
@@ -571,9 +520,6 @@ spec:
                               type: string
                               description: "Name of an object in the same namespace. Example: payments."
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like payments
                               maxLength: 253
                           required:
                             - name
@@ -585,17 +531,11 @@ spec:
                               type: string
                               description: "Name of a Secret in the same namespace. Example: payments."
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like payments
                               maxLength: 253
                             key:
                               type: string
                               description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
                               pattern: "^[-._a-zA-Z0-9]+$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                  message: write it like ca.crt
                               maxLength: 253
                           required:
                             - name
@@ -610,33 +550,21 @@ spec:
                                   type: string
                                   description: "Name of the bucket. It has to be there. Example: backups."
                                   pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
-                                      message: write it like backups
                                   maxLength: 63
                                 prefix:
                                   type: string
-                                  description: What names of objects begin with, such as backups/payments.
-                                  pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
-                                      message: write it like backups/payments
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                   maxLength: 512
                                 endpoint:
                                   type: string
                                   description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
-                                  pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$')"
-                                      message: "write it like https://minio.example:9000"
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                                   maxLength: 253
                                 region:
                                   type: string
                                   description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
-                                  pattern: "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')"
-                                      message: write it like eu-west-1
+                                  pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                                   maxLength: 63
                                 pathStyle:
                                   type: boolean
@@ -648,9 +576,6 @@ spec:
                                       type: string
                                       description: "Name of an object in the same namespace. Example: payments."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
                                       maxLength: 253
                                   required:
                                     - name
@@ -662,17 +587,11 @@ spec:
                                       type: string
                                       description: "Name of a Secret in the same namespace. Example: payments."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
                                       maxLength: 253
                                     key:
                                       type: string
                                       description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
                                       pattern: "^[-._a-zA-Z0-9]+$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                          message: write it like ca.crt
                                       maxLength: 253
                                   required:
                                     - name
@@ -690,15 +609,9 @@ spec:
                                       type: string
                                       description: Id or ARN of the key, such as alias/backups; the account's own when absent.
                                       pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
-                                          message: write it like alias/backups
                                       maxLength: 2048
                                   required:
                                     - algorithm
-                                  x-kubernetes-validations:
-                                    - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
-                                      message: "kmsKeyID goes with algorithm: aws:kms"
                                   description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
                               required:
                                 - bucket
@@ -710,33 +623,21 @@ spec:
                                   type: string
                                   description: "Name of the container. It has to be there. Example: backups."
                                   pattern: "^[a-z0-9](-?[a-z0-9])*$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
-                                      message: write it like backups
                                   maxLength: 63
                                 prefix:
                                   type: string
-                                  description: What names of objects begin with, such as backups/payments.
-                                  pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
-                                      message: write it like backups/payments
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                   maxLength: 512
                                 account:
                                   type: string
                                   description: "The storage account, unless the credentials name it. Example: payments."
                                   pattern: "^[a-z0-9]+$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]+$')"
-                                      message: write it like payments
                                   maxLength: 24
                                 endpoint:
                                   type: string
                                   description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
-                                  pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$')"
-                                      message: "write it like https://payments.blob.core.windows.net"
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                                   maxLength: 253
                                 credentialsSecretRef:
                                   type: object
@@ -745,9 +646,6 @@ spec:
                                       type: string
                                       description: "Name of an object in the same namespace. Example: payments."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
                                       maxLength: 253
                                   required:
                                     - name
@@ -763,32 +661,16 @@ spec:
                                   type: string
                                   description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like backups
                                   maxLength: 253
                               required:
                                 - claimName
                               description: A volume that every member mounts.
-                          x-kubernetes-validations:
-                            - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                              message: a backup target is one of s3, azure and volume
                           description: The volume, bucket or container that the file lies in, where it has no URL.
                         path:
                           type: string
                           description: The file's path there, below its prefix, such as old/etcd.db.
                           pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
-                              message: write it like old/etcd.db
                           maxLength: 512
-                      x-kubernetes-validations:
-                        - rule: "has(self.url) != has(self.from)"
-                          message: a snapshot is at one of url and from
-                        - rule: has(self.from) == has(self.path)
-                          message: from and path go together
-                        - rule: "has(self.url) || !(has(self.credentialsSecretRef) || has(self.caSecretRef))"
-                          message: credentialsSecretRef and caSecretRef go with url; from has its own
                       description: A file that etcdctl snapshot save wrote, of etcd or of this store, instead of backups.
                     encryptionKeySecretRef:
                       type: object
@@ -797,17 +679,11 @@ spec:
                           type: string
                           description: "Name of a Secret in the same namespace. Example: payments."
                           pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                              message: write it like payments
                           maxLength: 253
                         key:
                           type: string
                           description: "Key of its data. Default: key."
                           pattern: "^[-._a-zA-Z0-9]+$"
-                          x-kubernetes-validations:
-                            - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                              message: write it like key
                           maxLength: 253
                       required:
                         - name
@@ -816,17 +692,11 @@ spec:
                       type: string
                       description: "The store's id (hexadecimal, status.clusterID) of the cluster that was backed up. Needed where there are backups of several: without it the restore fails and lists them. Example: 8e9e05c52164694d."
                       pattern: "^[0-9a-f]{1,16}$"
-                      x-kubernetes-validations:
-                        - rule: "self.matches('^[0-9a-f]{1,16}$')"
-                          message: write it like 8e9e05c52164694d
                       maxLength: 16
                     time:
                       type: string
                       description: "The state of this moment, with its zone, such as 2026-11-27T20:34:00Z, and nothing that was written later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
-                      pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$"
-                      x-kubernetes-validations:
-                        - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$')"
-                          message: "write it like 2026-11-27T20:34:00Z"
+                      pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
                       maxLength: 33
                     revision:
                       type: integer
@@ -834,15 +704,6 @@ spec:
                       description: The state of this revision, such as 120000.
                       minimum: 1
                       maximum: 9000000000000000000
-                  x-kubernetes-validations:
-                    - rule: "(has(self.backupRef) ? 1 : 0) + (has(self.from) ? 1 : 0) + (has(self.snapshot) ? 1 : 0) == 1"
-                      message: a restore is from one of backupRef, from and snapshot
-                    - rule: "!has(self.snapshot) || !(has(self.clusterID) || has(self.time) || has(self.revision) || has(self.encryptionKeySecretRef))"
-                      message: a snapshot is one state of one cluster, in clear; leave out clusterID, time, revision and encryptionKeySecretRef
-                    - rule: "!has(self.backupRef) || !has(self.clusterID)"
-                      message: a restore from a StoreBackup has its clusterID from there; leave it out, or write from instead of backupRef
-                    - rule: "!has(self.time) || !has(self.revision)"
-                      message: bootstrap.restore has time and revision; give one of them, or neither for the latest
                   description: What is restored, and from where.
                 member:
                   type: string
@@ -897,33 +758,21 @@ spec:
                                   type: string
                                   description: "Name of the bucket. It has to be there. Example: backups."
                                   pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
-                                      message: write it like backups
                                   maxLength: 63
                                 prefix:
                                   type: string
-                                  description: What names of objects begin with, such as backups/payments.
-                                  pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
-                                      message: write it like backups/payments
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                   maxLength: 512
                                 endpoint:
                                   type: string
                                   description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
-                                  pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$')"
-                                      message: "write it like https://minio.example:9000"
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                                   maxLength: 253
                                 region:
                                   type: string
                                   description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
-                                  pattern: "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')"
-                                      message: write it like eu-west-1
+                                  pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                                   maxLength: 63
                                 pathStyle:
                                   type: boolean
@@ -935,9 +784,6 @@ spec:
                                       type: string
                                       description: "Name of an object in the same namespace. Example: payments."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
                                       maxLength: 253
                                   required:
                                     - name
@@ -949,17 +795,11 @@ spec:
                                       type: string
                                       description: "Name of a Secret in the same namespace. Example: payments."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
                                       maxLength: 253
                                     key:
                                       type: string
                                       description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
                                       pattern: "^[-._a-zA-Z0-9]+$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                          message: write it like ca.crt
                                       maxLength: 253
                                   required:
                                     - name
@@ -977,15 +817,9 @@ spec:
                                       type: string
                                       description: Id or ARN of the key, such as alias/backups; the account's own when absent.
                                       pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
-                                          message: write it like alias/backups
                                       maxLength: 2048
                                   required:
                                     - algorithm
-                                  x-kubernetes-validations:
-                                    - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
-                                      message: "kmsKeyID goes with algorithm: aws:kms"
                                   description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
                               required:
                                 - bucket
@@ -997,33 +831,21 @@ spec:
                                   type: string
                                   description: "Name of the container. It has to be there. Example: backups."
                                   pattern: "^[a-z0-9](-?[a-z0-9])*$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
-                                      message: write it like backups
                                   maxLength: 63
                                 prefix:
                                   type: string
-                                  description: What names of objects begin with, such as backups/payments.
-                                  pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
-                                      message: write it like backups/payments
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                   maxLength: 512
                                 account:
                                   type: string
                                   description: "The storage account, unless the credentials name it. Example: payments."
                                   pattern: "^[a-z0-9]+$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]+$')"
-                                      message: write it like payments
                                   maxLength: 24
                                 endpoint:
                                   type: string
                                   description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
-                                  pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$')"
-                                      message: "write it like https://payments.blob.core.windows.net"
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                                   maxLength: 253
                                 credentialsSecretRef:
                                   type: object
@@ -1032,9 +854,6 @@ spec:
                                       type: string
                                       description: "Name of an object in the same namespace. Example: payments."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
                                       maxLength: 253
                                   required:
                                     - name
@@ -1050,16 +869,10 @@ spec:
                                   type: string
                                   description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like backups
                                   maxLength: 253
                               required:
                                 - claimName
                               description: A volume that every member mounts.
-                          x-kubernetes-validations:
-                            - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                              message: a backup target is one of s3, azure and volume
                           description: Where backups are kept.
                         encryptionKeySecretRef:
                           type: object
@@ -1068,17 +881,11 @@ spec:
                               type: string
                               description: "Name of a Secret in the same namespace. Example: payments."
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like payments
                               maxLength: 253
                             key:
                               type: string
                               description: "Key of its data. Default: key."
                               pattern: "^[-._a-zA-Z0-9]+$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                  message: write it like key
                               maxLength: 253
                           required:
                             - name

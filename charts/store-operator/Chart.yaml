@@ -4,8 +4,8 @@ description: Operator for StoreCluster, an etcd-compatible, Raft-replicated stor
 type: application
 version: 0.1.0
 appVersion: "0.1.0"
-# CEL rules need 1.29; on older versions the chart leaves them out and the operator checks the same by itself.
-kubeVersion: ">=1.20.0-0"
+# The CRDs rely on CEL validation, including its quantity library.
+kubeVersion: ">=1.29.0-0"
 keywords: [etcd, raft, key-value, operator]
 annotations:
   artifacthub.io/operator: "true"

@@ -66,16 +66,6 @@ true
 {{- end -}}
 {{- end -}}
 
-{{/* Takes the CEL rules out of a schema, in place: Kubernetes before 1.25 does not know the field. */}}
-{{- define "store-operator.withoutCel" -}}
-{{- if kindIs "map" . -}}
-{{- $_ := unset . "x-kubernetes-validations" -}}
-{{- range $value := . -}}{{- include "store-operator.withoutCel" $value -}}{{- end -}}
-{{- else if kindIs "slice" . -}}
-{{- range $value := . -}}{{- include "store-operator.withoutCel" $value -}}{{- end -}}
-{{- end -}}
-{{- end -}}
-
 {{/* The start of a ValidatingAdmissionPolicy, after its binding. Takes root, name and an optional namespaceSelector. */}}
 {{- define "store-operator.admissionPolicy" -}}
 {{- $version := "admissionregistration.k8s.io/v1" -}}

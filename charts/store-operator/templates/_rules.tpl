@@ -56,7 +56,7 @@
   verbs: [create, delete]
 - apiGroups: [storecluster.io]
   resources: [storeclusters/status, storebackups/status, storebackupschedules/status, storerestores/status]
-  verbs: [update, patch]
+  verbs: [patch]
 # Owner references that block deletion need this where OwnerReferencesPermissionEnforcement is on.
 - apiGroups: [storecluster.io]
   resources: [storeclusters/finalizers, storebackupschedules/finalizers]

@@ -8,10 +8,6 @@
 {{- $_ := unset $crd.metadata.annotations "helm.sh/resource-policy" }}
 {{- end }}
 {{- $_ := set $crd.metadata "labels" (include "store-operator.labels" $ | fromYaml) }}
-{{- /* 1.25 to 1.28 read CEL but not its quantities, and would refuse the whole definition. */}}
-{{- if semverCompare "<1.29.0-0" $.Capabilities.KubeVersion.Version }}
-{{- include "store-operator.withoutCel" $crd.spec }}
-{{- end }}
 ---
 {{ toYaml $crd }}
 {{- end }}

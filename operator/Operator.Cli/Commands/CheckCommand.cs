@@ -35,7 +35,6 @@ static class CheckCommand
         {
             StoreCluster.KindText => SpecValidation.Check(Kubectl.Read<StoreCluster>(item)),
             StoreBackupSchedule.KindText => ScheduleRun.Mistake(Kubectl.Read<StoreBackupSchedule>(item)),
-            StoreRestore.KindText => RestoreRun.Mistake(Kubectl.Read<StoreRestore>(item).Spec),
             _ => null,
         };
 }

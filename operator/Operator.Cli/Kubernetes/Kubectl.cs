@@ -19,7 +19,7 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
     public Kubectl In(string @namespace) => this with { Flags = [.. Flags, $"--namespace={@namespace}"] };
 
     public async Task<T> GetAsync<T>(string name, string hint = "") =>
-        KubernetesJson.Deserialize<T>(await RunAsync(["get", Reference<T>(name), "--output=json"], hint: hint));
+        Parse<T>(await RunAsync(["get", Reference<T>(name), "--output=json"], hint: hint));
 
     public async Task<List<T>> ListAsync<T>(string selector = "") =>
         [.. (await ListJsonAsync(Resource<T>(), selector)).Select(Read<T>)];
@@ -36,9 +36,7 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
     }
 
     public async Task<T> CreateAsync<T>(T item) =>
-        KubernetesJson.Deserialize<T>(
-            await RunAsync(["create", "--filename=-", "--output=json"], KubernetesJson.Serialize(item))
-        );
+        Parse<T>(await RunAsync(["create", "--filename=-", "--output=json"], KubernetesJson.Serialize(item)));
 
     /// <summary>The UID makes a patch fail if the object was replaced after the user confirmed.</summary>
     /// <param name="value">Null removes the field.</param>
@@ -103,7 +101,9 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
         return all.ToString();
     }
 
-    public static T Read<T>(JsonNode json) => KubernetesJson.Deserialize<T>(json.ToJsonString());
+    public static T Read<T>(JsonNode json) => Parse<T>(json.ToJsonString());
+
+    static T Parse<T>(string json) => JsonSerializer.Deserialize<T>(json, GuardedJson.Options)!;
 
     /// <summary>kubectl prints nothing, one object or a List.</summary>
     public static List<JsonNode> Items(string output) =>

@@ -158,15 +158,33 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             cancellation
         );
 
-    /// <summary>As <see cref="ReplaceAsync"/>, of the status alone.</summary>
+    /// <summary>Replaces the whole status, as a compare-and-swap on the resource version of the value.</summary>
+    /// <remarks>The request is a JSON patch that contains nothing but the status, so the operator cannot become the
+    /// manager of a user's field. Server-side apply would keep stale status fields that another manager wrote, such as
+    /// a previous operator or Velero.</remarks>
     public Task<ApiResult<T>> ReplaceStatusAsync<T>(T value, CancellationToken cancellation)
-        where T : class, IKubernetesObject<V1ObjectMeta> =>
-        SendAsync<T>(
-            HttpMethod.Put,
-            ResourceKind.Of<T>().Path(value.Metadata.NamespaceProperty, value.Metadata.Name, "status"),
-            Json(value),
+        where T : class, IKubernetesObject<V1ObjectMeta>, IHasStatus
+    {
+        var path = ResourceKind.Of<T>().Path(value.Metadata.NamespaceProperty, value.Metadata.Name, "status");
+        static Fields Add(string path, object? value) =>
+            new()
+            {
+                ["op"] = "add",
+                ["path"] = path,
+                ["value"] = value,
+            };
+        Fields[] patch =
+        [
+            Add("/metadata/resourceVersion", value.Metadata.ResourceVersion),
+            Add("/status", value.Status),
+        ];
+        return SendAsync<T>(
+            HttpMethod.Patch,
+            $"{path}?fieldManager={Names.FieldManager}",
+            Json(patch, "application/json-patch+json"),
             cancellation
         );
+    }
 
     /// <summary>Server-side apply: the value holds exactly the fields that this operator owns; those it no longer holds
     /// are removed.</summary>

@@ -15,6 +15,7 @@ sealed class ClaimExecutor(KubeApi api, Caches caches)
         {
             Step.DeleteClaim delete => DeleteAsync(view, delete, cancellation),
             Step.ResizeClaim resize => ResizeAsync(view, resize, cancellation),
+            Step.ModifyClaim modify => ModifyAsync(view, modify, cancellation),
             Step.MarkClaim mark => MarkAsync(view, mark, cancellation),
             Step.OwnClaim own => writer.OwnAsync(view, (own.Claim, own.Uid, own.Owned), caches.Claims, cancellation),
             _ => throw new InvalidOperationException($"{step.GetType().Name} is no step about volume claims"),
@@ -63,6 +64,16 @@ sealed class ClaimExecutor(KubeApi api, Caches caches)
             ? $"volume claim {resize.Claim} cannot have {resize.Size}: {refused}; where the StorageClass cannot"
                 + " grow volumes, set spec.storage.size back to what they have"
             : null;
+    }
+
+    Task<string?> ModifyAsync(ClusterView view, Step.ModifyClaim modify, CancellationToken cancellation)
+    {
+        var patch = new Fields
+        {
+            ["metadata"] = new Fields { ["uid"] = modify.Uid },
+            ["spec"] = new Fields { ["volumeAttributesClassName"] = modify.AttributesClass },
+        };
+        return PatchAsync(view, modify.Claim, patch, cancellation);
     }
 
     Task<string?> MarkAsync(ClusterView view, Step.MarkClaim mark, CancellationToken cancellation)

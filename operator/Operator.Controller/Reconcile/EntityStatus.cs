@@ -1,5 +1,6 @@
 using k8s;
 using k8s.Models;
+using Operator.Core;
 
 namespace Operator.Controller;
 
@@ -20,7 +21,7 @@ static class EntityStatus
         T entity,
         CancellationToken cancellation
     )
-        where T : class, IKubernetesObject<V1ObjectMeta>
+        where T : class, IKubernetesObject<V1ObjectMeta>, IHasStatus
     {
         fence.Require();
         var answer = await api.ReplaceStatusAsync(entity, cancellation);

@@ -214,7 +214,7 @@ sealed class StoreClusterController(
 
     /// <summary>Its answer is in the caches at once, so it is not wanted again unless somebody undoes it.</summary>
     static bool IsPatch(Step step) =>
-        step is Step.Apply or Step.Inherit or Step.MarkClaim or Step.OwnClaim or Step.ResizeClaim;
+        step is Step.Apply or Step.Inherit or Step.MarkClaim or Step.OwnClaim or Step.ResizeClaim or Step.ModifyClaim;
 
     /// <summary>For the log: objects by their name.</summary>
     static string Words(Step step) =>

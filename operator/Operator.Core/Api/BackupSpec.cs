@@ -12,6 +12,10 @@ namespace Operator.Core;
         + " self.deltaIntervalSeconds",
     "backup.fullIntervalSeconds must be more than deltaIntervalSeconds"
 )]
+[Cel(
+    "has(self.encryptionKeySecretRef) || (has(self.unencrypted) && self.unencrypted)",
+    "backups need encryptionKeySecretRef; to store them without encryption, set unencrypted: true"
+)]
 public sealed record BackupSpec
 {
     public const int DefaultRecoveryPointSeconds = 300;

@@ -20,6 +20,9 @@ public sealed record BackupTargetSpec
     [JsonPropertyName("volume")]
     [Doc("A volume that every member mounts.")]
     public VolumeTargetSpec? Volume { get; init; }
+
+    /// <summary>Drops slashes at both ends, and treats the empty string from a Helm template as absent.</summary>
+    internal static string? Normalize(string? text) => text?.Trim('/') is { Length: > 0 } trimmed ? trimmed : null;
 }
 
 public sealed record S3TargetSpec
@@ -30,23 +33,31 @@ public sealed record S3TargetSpec
     public required string Bucket { get; init; }
 
     [JsonPropertyName("prefix")]
-    [Doc("What names of objects begin with, such as backups/payments.")]
+    [Doc("The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.")]
     [Pattern(Patterns.ObjectPrefix, "backups/payments", MaxLength = 512)]
-    public string? Prefix { get; init; }
+    public string? Prefix
+    {
+        get;
+        init => field = BackupTargetSpec.Normalize(value);
+    }
 
     [JsonPropertyName("endpoint")]
     [Doc("URL of the server, such as http://minio.example:9000; Amazon's own when absent.")]
-    [Pattern(
-        "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$",
-        "https://minio.example:9000",
-        MaxLength = 253
-    )]
-    public string? Endpoint { get; init; }
+    [Pattern($"^({Patterns.Origin}/?)?$", "https://minio.example:9000", MaxLength = 253)]
+    public string? Endpoint
+    {
+        get;
+        init => field = BackupTargetSpec.Normalize(value);
+    }
 
     [JsonPropertyName("region")]
     [Doc("Region of the bucket; us-east-1 when absent.")]
-    [Pattern("^[a-z0-9]([a-z0-9-]*[a-z0-9])?$", "eu-west-1", MaxLength = 63)]
-    public string? Region { get; init; }
+    [Pattern("^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$", "eu-west-1", MaxLength = 63)]
+    public string? Region
+    {
+        get;
+        init => field = BackupTargetSpec.Normalize(value);
+    }
 
     [JsonPropertyName("pathStyle")]
     [Doc("The bucket in the path and not in the host's name, as most servers other than Amazon's want it.")]
@@ -97,9 +108,13 @@ public sealed record AzureTargetSpec
     public required string Container { get; init; }
 
     [JsonPropertyName("prefix")]
-    [Doc("What names of objects begin with, such as backups/payments.")]
+    [Doc("The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.")]
     [Pattern(Patterns.ObjectPrefix, "backups/payments", MaxLength = 512)]
-    public string? Prefix { get; init; }
+    public string? Prefix
+    {
+        get;
+        init => field = BackupTargetSpec.Normalize(value);
+    }
 
     [JsonPropertyName("account")]
     [Doc("The storage account, unless the credentials name it.")]
@@ -111,12 +126,12 @@ public sealed record AzureTargetSpec
         "URL of the account's blob service, for emulators and other clouds;"
             + " https://ACCOUNT.blob.core.windows.net when absent."
     )]
-    [Pattern(
-        "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$",
-        "https://payments.blob.core.windows.net",
-        MaxLength = 253
-    )]
-    public string? Endpoint { get; init; }
+    [Pattern($"^({Patterns.Origin}(/[A-Za-z0-9]+)?/?)?$", "https://payments.blob.core.windows.net", MaxLength = 253)]
+    public string? Endpoint
+    {
+        get;
+        init => field = BackupTargetSpec.Normalize(value);
+    }
 
     [JsonPropertyName("credentialsSecretRef")]
     [Doc(

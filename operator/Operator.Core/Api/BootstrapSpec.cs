@@ -109,6 +109,7 @@ public sealed record RestoreSpec
             + " later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
     )]
     [Pattern(Patterns.Moment, "2026-11-27T20:34:00Z", MaxLength = 33)]
+    [Timestamp]
     public string? Time { get; init; }
 
     [JsonPropertyName("revision")]

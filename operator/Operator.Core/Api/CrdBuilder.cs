@@ -47,9 +47,15 @@ public static class CrdBuilder
     static JsonObject RootSchema(Type entity)
     {
         var schema = SchemaBuilder.Object(entity, member => member.Name is "Spec" or "Status");
-        schema["required"] = new JsonArray("spec");
         var properties = schema["properties"]!.AsObject();
+        // Server-side apply drops a spec that it has emptied.
+        if (schema["required"] is null)
+            properties["spec"]!["default"] = new JsonObject();
+        SchemaBuilder.CompleteDefault(properties["spec"]!.AsObject());
         DefaultLimits.Add(properties["spec"]!.AsObject());
+        AllowEmptying(properties["spec"]!.AsObject());
+        // Status repeats types of the spec with resolved values, which the rules for user input would reject.
+        SchemaBuilder.RemoveRules(properties["status"]!.AsObject());
         // Tools that wait for health treat an object without a status as healthy.
         if (properties["status"]!["properties"]!["observedGeneration"] is not null)
             properties["status"]!["default"] = new JsonObject { ["observedGeneration"] = -1 };
@@ -57,6 +63,24 @@ public static class CrdBuilder
         properties.Insert(1, "kind", Described("string", "Kind of this object."));
         properties.Insert(2, "metadata", new JsonObject { ["type"] = "object" });
         return schema;
+    }
+
+    /// <summary>When server-side apply removes the last entry of an object, as in a Helm upgrade to
+    /// <c>resources: {}</c>, the API server turns the object into null and validates that. So optional objects and
+    /// lists are nullable, and null means absent. See <see cref="AtomicAttribute"/> for the exceptions.</summary>
+    static void AllowEmptying(JsonObject schema)
+    {
+        if (schema["items"] is JsonObject items)
+            AllowEmptying(items);
+        var required = (schema["required"] as JsonArray)?.Select(name => (string?)name) ?? [];
+        foreach (var (name, value) in schema["properties"] as JsonObject ?? [])
+        {
+            var property = value!.AsObject();
+            var canBeEmpty = (string?)property["type"] is "object" or "array" && property["required"] is null;
+            if (canBeEmpty && property["default"] is null && !required.Contains(name))
+                property["nullable"] = true;
+            AllowEmptying(property);
+        }
     }
 
     static JsonObject Described(string type, string description) =>

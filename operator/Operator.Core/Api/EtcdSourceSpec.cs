@@ -11,6 +11,8 @@ public sealed record EtcdSourceSpec
             + " next is asked."
     )]
     [ListSet]
+    [Pattern($"^{Patterns.Origin}/?$", "https://etcd-0.etcd.shop.svc:2379", MaxLength = 300)]
+    [Cel("size(self) > 0", "must list at least one client URL of etcd")]
     public required IReadOnlyList<string> Endpoints { get; init; }
 
     [JsonPropertyName("credentialsSecretRef")]

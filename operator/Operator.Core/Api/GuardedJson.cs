@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using k8s;
 using k8s.Models;
 
@@ -18,7 +19,27 @@ public static class GuardedJson
         KubernetesJson.AddJsonOptions(options => theirs = options);
         var ours = new JsonSerializerOptions(theirs!) { RespectNullableAnnotations = true };
         ours.Converters.Insert(0, new BoundedQuantity());
+        ours.TypeInfoResolver = (ours.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(
+            TreatNullAsAbsent
+        );
         return ours;
+    }
+
+    /// <summary>Optional objects are nullable in the CRDs (see <see cref="CrdBuilder"/>). Null keeps the property's
+    /// default.</summary>
+    static void TreatNullAsAbsent(JsonTypeInfo type)
+    {
+        foreach (var property in type.Properties.Where(one => !one.PropertyType.IsValueType))
+        {
+            if (property is not { IsSetNullable: false, IsRequired: false, Set: { } set })
+                continue;
+            property.IsSetNullable = true;
+            property.Set = (owner, value) =>
+            {
+                if (value is not null)
+                    set(owner, value);
+            };
+        }
     }
 
     /// <summary>A pod's quantity: "1e4000000" costs seconds, and "1GB" is an exception of a kind that nobody

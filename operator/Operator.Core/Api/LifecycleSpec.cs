@@ -68,13 +68,14 @@ public sealed record UpdateWindowSpec
             + " for Saturdays at two."
     )]
     [Pattern(Patterns.Cron, "0 2 * * *", MaxLength = 100)]
-    [Cel(Patterns.WithoutSeconds, "a schedule has five fields; leave out the seconds, as in 0 2 * * *")]
+    [Cron]
     public required string Schedule { get; init; }
 
     [JsonPropertyName("timeZone")]
     [Doc("Where the schedule's hours are told, by its IANA name, such as Europe/Lisbon.")]
     [Default("UTC")]
     [Pattern(Patterns.TimeZone, "Europe/Lisbon", MaxLength = 64)]
+    [TimeZone]
     public string TimeZone { get; init; } = "UTC";
 
     [JsonPropertyName("durationSeconds")]

@@ -6,6 +6,9 @@ static class Patterns
     /// <summary>Of a Kubernetes object: a DNS subdomain, of at most 253 characters.</summary>
     public const string ObjectName = "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$";
 
+    /// <summary>An <see cref="ObjectName"/> or the empty string.</summary>
+    public const string ObjectNameOrEmpty = "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$";
+
     /// <summary>A DNS label, of at most 63 characters.</summary>
     public const string NamespaceName = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
 
@@ -18,13 +21,11 @@ static class Patterns
 
     /// <summary>With its zone, such as 2026-11-27T20:34:00Z, of at most 33 characters.</summary>
     public const string Moment =
-        "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$";
+        "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?"
+        + "(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$";
 
     /// <summary>The five fields of a cron expression, or a word such as @daily, of at most 100 characters.</summary>
     public const string Cron = "^[-0-9A-Za-z*,/?#@ ]+$";
-
-    /// <summary>A rule for CEL: some write six fields.</summary>
-    public const string WithoutSeconds = "!self.matches('^ *([^ ]+ +){5}[^ ]+ *$')";
 
     /// <summary>An IANA name, of at most 64 characters.</summary>
     public const string TimeZone = "^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$";
@@ -39,6 +40,22 @@ static class Patterns
     /// <summary>Of a container, with or without tag and digest, of at most 512 characters.</summary>
     public const string Image = "^[a-z0-9]+([._:/-]+[a-z0-9]+)*(:[A-Za-z0-9_][A-Za-z0-9_.-]*)?(@sha256:[0-9a-f]{64})?$";
 
-    /// <summary>What names of stored objects begin with, such as backups/payments.</summary>
-    public const string ObjectPrefix = "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$";
+    /// <summary>A relative path in a bucket or volume, such as old/etcd.db.</summary>
+    public const string ObjectPath = $"^{Segments}$";
+
+    /// <summary>An <see cref="ObjectPath"/> that may be empty, and may have a slash at either end.</summary>
+    public const string ObjectPrefix = $"^/?({Segments}/?)?$";
+
+    /// <summary>The scheme, host and port of a URL, without anchors.</summary>
+    public const string Origin =
+        "https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?";
+
+    /// <summary>An IPv4 or IPv6 range. The API server validates IPv6 addresses fully in the Service.</summary>
+    public const string Cidr =
+        $"^({Octet}[.]{Octet}[.]{Octet}[.]{Octet}/(3[0-2]|[12]?[0-9])"
+        + "|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$";
+
+    const string Octet = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
+
+    const string Segments = "[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*";
 }

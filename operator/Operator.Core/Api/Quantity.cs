@@ -28,17 +28,13 @@ public readonly record struct Quantity(string Text)
 
 sealed class QuantityConverter : JsonConverter<Quantity>
 {
-    public override Quantity Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.TokenType switch
-        {
-            // As it is written: what no number holds is no quantity either, and said to be none by its field's name.
-            JsonTokenType.Number => new Quantity(
-                reader.TryGetDecimal(out var number)
-                    ? number.ToString(CultureInfo.InvariantCulture)
-                    : JsonElement.ParseValue(ref reader).GetRawText()
-            ),
-            _ => new Quantity(reader.GetString() ?? ""),
-        };
+    /// <summary>Rejects what would overflow or take seconds to compute, such as 1e4000000.</summary>
+    public override Quantity Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    {
+        var value = JsonElement.ParseValue(ref reader);
+        var quantity = new Quantity(value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText());
+        return quantity.IsValid ? quantity : throw new JsonException("not a quantity");
+    }
 
     public override void Write(Utf8JsonWriter writer, Quantity value, JsonSerializerOptions options) =>
         writer.WriteStringValue(value.Text);

@@ -67,6 +67,7 @@ public enum Reason
     Suspending,
     SwitchingOver,
     Updating,
+    VolumeModifying,
     VolumePending,
     VolumeResizing,
     WaitingMinReady,

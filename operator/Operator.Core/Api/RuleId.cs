@@ -31,6 +31,7 @@ public enum RuleId
     LeftoverCertificates,
     Login,
     MemberServices,
+    ModifyVolumes,
     Monitoring,
     Network,
     Ownership,

@@ -33,13 +33,24 @@ public sealed class ScaleAttribute(string specReplicasPath, string statusReplica
     public string LabelSelectorPath { get; } = labelSelectorPath;
 }
 
-/// <summary>A CEL rule; <c>self</c> is the value of the class or property that carries it. Kubernetes before 1.25
-/// ignores these, so <see cref="SpecValidation"/> says the same again.</summary>
+/// <summary>An entry of x-kubernetes-validations.</summary>
+/// <param name="Message">What is wrong and what to write instead.</param>
+public sealed record CelRule(string Rule, string Message);
+
+/// <summary>CEL rules in which <c>self</c> is the value of the attributed class or property. The API server enforces
+/// them, and the operator does not check them again. They must compile on Kubernetes 1.29.</summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Property, AllowMultiple = true)]
-public sealed class CelAttribute(string rule, string message) : Attribute
+public abstract class RulesAttribute : Attribute
 {
-    public string Rule { get; } = rule;
-    public string Message { get; } = message;
+    public abstract IEnumerable<CelRule> Rules { get; }
+
+    /// <summary>Applies the rules to each item of a list, so that an error names the item.</summary>
+    public bool EachItem { get; init; }
+}
+
+public sealed class CelAttribute(string rule, string message) : RulesAttribute
+{
+    public override IEnumerable<CelRule> Rules => [new(rule, message)];
 }
 
 /// <summary>The field's description in <c>kubectl explain</c>. Every field has one; the builder refuses a field
@@ -69,24 +80,15 @@ public sealed class RangeAttribute(long minimum, long maximum) : Attribute
     public long Maximum { get; } = maximum;
 }
 
-/// <param name="regex">Without backslashes and quotes: it is in the schema, in a rule and here.</param>
-/// <param name="like">What is right, for whoever wrote something else.</param>
+/// <summary>The format of a string, or of each string in a list.</summary>
+/// <param name="regex">Without backslashes and quotes, because it is also embedded in a CEL rule.</param>
+/// <param name="like">A valid value, shown in the error message.</param>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class PatternAttribute(string regex, string like) : Attribute
 {
     public string Regex { get; } = regex;
     public string Like { get; } = like;
     public int MaxLength { get; init; }
-}
-
-/// <summary>Bytes, as a quantity with a unit.</summary>
-/// <param name="least">A whole number with Ki or Mi: what is less was meant otherwise.</param>
-/// <param name="like">What is right, for whoever wrote something else.</param>
-[AttributeUsage(AttributeTargets.Property)]
-public sealed class SizeAttribute(string least, string like) : Attribute
-{
-    public string Least { get; } = least;
-    public string Like { get; } = like;
 }
 
 [AttributeUsage(AttributeTargets.Property)]
@@ -98,6 +100,11 @@ public sealed class OneOfAttribute(params object[] values) : Attribute
 /// <summary>The schema lets in whatever is there and describes nothing of it.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class OpaqueAttribute : Attribute;
+
+/// <summary>Server-side apply replaces the object as a whole. Required where an empty object differs from an absent
+/// one, here or in a nested field: otherwise removing its last field removes the object too.</summary>
+[AttributeUsage(AttributeTargets.Class)]
+public sealed class AtomicAttribute : Attribute;
 
 /// <summary>A list of different values without an order, so that two writers can own different ones.</summary>
 [AttributeUsage(AttributeTargets.Property)]

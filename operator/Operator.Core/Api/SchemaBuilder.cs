@@ -10,6 +10,8 @@ namespace Operator.Core;
 /// written.</summary>
 static class SchemaBuilder
 {
+    const string Validations = "x-kubernetes-validations";
+
     public static JsonObject Object(Type type, Func<PropertyInfo, bool>? include = null)
     {
         var schema = new JsonObject { ["type"] = "object" };
@@ -34,6 +36,8 @@ static class SchemaBuilder
         schema["properties"] = properties;
         if (required.Count > 0)
             schema["required"] = required;
+        if (type.IsDefined(typeof(AtomicAttribute)))
+            schema["x-kubernetes-map-type"] = "atomic";
         Rules(type, schema);
         return schema;
     }
@@ -49,31 +53,20 @@ static class SchemaBuilder
                 stored.Value is string text && text.StartsWith('{')
                     ? JsonNode.Parse(text)
                     : JsonSerializer.SerializeToNode(stored.Value);
-        // The API server checks a default against the CEL rules before it fills in the defaults of its fields.
-        foreach (var (name, field) in schema["properties"]?.AsObject() ?? [])
-        {
-            if (schema["default"] is JsonObject outer && field!["default"] is { } inner)
-                outer.TryAdd(name, inner.DeepClone());
-        }
-
+        CompleteDefault(schema);
         if (property.GetCustomAttribute<RangeAttribute>() is { } range)
             (schema["minimum"], schema["maximum"]) = (range.Minimum, range.Maximum);
         if (property.GetCustomAttribute<OneOfAttribute>() is { } choice)
             schema["enum"] = new JsonArray([.. choice.Values.Select(value => JsonSerializer.SerializeToNode(value))]);
         if (property.GetCustomAttribute<PatternAttribute>() is { } pattern)
+            Pattern(schema["items"] as JsonObject ?? schema, pattern.Regex, pattern.Like, pattern.MaxLength);
+        if (schema["additionalProperties"] is JsonObject entry)
         {
-            Pattern(schema, pattern.Regex, pattern.Like);
-            if (pattern.MaxLength > 0)
-                schema["maxLength"] = pattern.MaxLength;
-        }
-
-        if (
-            schema["additionalProperties"] is JsonObject entry
-            && LabelText.IsLabels(property.GetCustomAttribute<JsonPropertyNameAttribute>()!.Name)
-        )
-        {
-            Pattern(entry, LabelText.Value, LabelText.ValueLike);
-            entry["maxLength"] = LabelText.ValueMost;
+            var name = property.GetCustomAttribute<JsonPropertyNameAttribute>()!.Name;
+            if (LabelText.KeyRule(name) is { } keys)
+                Add(schema, keys);
+            if (LabelText.IsLabels(name))
+                Pattern(entry, LabelText.Value, LabelText.ValueLike, LabelText.ValueMost);
         }
 
         if (property.GetCustomAttribute<ListMapAttribute>() is { } map)
@@ -108,25 +101,46 @@ static class SchemaBuilder
         return string.Join(' ', words);
     }
 
-    static void Pattern(JsonObject schema, string regex, string like)
+    /// <summary>The API server checks an object's default against the CEL rules before it fills in the defaults of its
+    /// fields.</summary>
+    public static void CompleteDefault(JsonObject schema)
+    {
+        foreach (var (name, field) in schema["properties"]?.AsObject() ?? [])
+        {
+            if (schema["default"] is JsonObject outer && field!["default"] is { } inner)
+                outer.TryAdd(name, inner.DeepClone());
+        }
+    }
+
+    static void Pattern(JsonObject schema, string regex, string like, int maxLength)
     {
         schema["pattern"] = regex;
-        // The API server says of a pattern no more than its letters.
-        schema["x-kubernetes-validations"] = new JsonArray(
-            new JsonObject { ["rule"] = $"self.matches('{regex}')", ["message"] = $"write it like {like}" }
-        );
+        // The API server's own error shows only the regular expression.
+        Add(schema, new CelRule($"self.matches('{regex}')", $"write it like {like}"));
+        if (maxLength > 0)
+            schema["maxLength"] = maxLength;
     }
 
     static void Rules(MemberInfo member, JsonObject schema)
     {
-        var rules = member
-            .GetCustomAttributes<CelAttribute>()
-            .Select(cel => (JsonNode)new JsonObject { ["rule"] = cel.Rule, ["message"] = cel.Message })
-            .ToArray();
-        // A property's rules stand beside those of its type.
-        var ofType = (schema["x-kubernetes-validations"] as JsonArray)?.Select(rule => rule!.DeepClone()) ?? [];
-        if (rules.Length > 0)
-            schema["x-kubernetes-validations"] = new JsonArray([.. ofType, .. rules]);
+        foreach (var attribute in member.GetCustomAttributes<RulesAttribute>())
+        {
+            foreach (var rule in attribute.Rules)
+                Add(attribute.EachItem ? schema["items"]!.AsObject() : schema, rule);
+        }
+    }
+
+    static void Add(JsonObject schema, CelRule rule) =>
+        (schema[Validations] ??= new JsonArray())
+            .AsArray()
+            .Add(new JsonObject { ["rule"] = rule.Rule, ["message"] = rule.Message });
+
+    /// <summary>Removes the CEL rules from a schema and everything below it, in place.</summary>
+    public static void RemoveRules(JsonObject schema)
+    {
+        schema.Remove(Validations);
+        foreach (var child in schema.Select(field => field.Value).OfType<JsonObject>())
+            RemoveRules(child);
     }
 
     static JsonObject OfType(Type declared)
@@ -160,10 +174,17 @@ static class SchemaBuilder
     internal static JsonObject Anything() =>
         new() { ["type"] = "object", ["x-kubernetes-preserve-unknown-fields"] = true };
 
+    /// <summary>A CRD field cannot be both a string and a fractional number, unless it has no type, which would hide it
+    /// from CEL. The type error also suppresses all CEL messages. So anyOf has an alternative that exists only for its
+    /// text: the API server prints it as the supported value when it rejects <c>cpu: 0.5</c>.</summary>
     static JsonObject QuantitySchema() =>
         new()
         {
-            ["anyOf"] = new JsonArray(new JsonObject { ["type"] = "integer" }, new JsonObject { ["type"] = "string" }),
+            ["anyOf"] = new JsonArray(
+                new JsonObject { ["enum"] = new JsonArray("a fraction in quotes ('0.5') or with a unit (500m)") },
+                new JsonObject { ["multipleOf"] = 1 }
+            ),
+            ["minimum"] = 0,
             ["pattern"] = Quantity.Pattern,
             ["maxLength"] = Quantity.LengthMost,
             ["x-kubernetes-int-or-string"] = true,

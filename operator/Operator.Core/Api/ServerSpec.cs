@@ -15,9 +15,6 @@ namespace Operator.Core;
 )]
 public sealed record ServerSpec
 {
-    public const int DefaultHeartbeatIntervalMs = 100;
-    public const int DefaultElectionTimeoutMs = 1000;
-
     [JsonPropertyName("heartbeatIntervalMs")]
     [Doc("Milliseconds between the leader's heartbeats; 100 when absent. About the round trip between members.")]
     [Range(10, 10000)]
@@ -63,10 +60,8 @@ public sealed record ServerSpec
         "More flags of the store, such as --max-concurrent-streams=100. Flags that the operator sets, or that"
             + " have a field, are refused. One that the store does not know stops the update at the first member."
     )]
-    [Cel(
-        "self.all(flag, flag.matches('^--[a-z][a-z0-9-]*(=.*)?$'))",
-        "server.extraArgs are flags such as --max-concurrent-streams=100"
-    )]
+    [Pattern("^--[a-z][a-z0-9-]*(=.*)?$", "--max-concurrent-streams=100")]
+    [ReservedFlags(EachItem = true)]
     public IReadOnlyList<string>? ExtraArgs { get; init; }
 
     [JsonPropertyName("logLevel")]

@@ -23,6 +23,7 @@ public sealed record ServicesSpec
     public bool AllowUnauthenticated { get; init; }
 }
 
+[Atomic]
 public sealed record MemberServicesSpec
 {
     public const string LoadBalancer = "LoadBalancer";
@@ -81,12 +82,13 @@ public sealed record ClientServiceSpec
         "Addresses that the load balancer lets in, such as 10.0.0.0/8; all when absent. Pods and nodes reach"
             + " the members without it: see network.clients."
     )]
+    [Pattern(Patterns.Cidr, "10.0.0.0/8", MaxLength = 49)]
     public IReadOnlyList<string>? LoadBalancerSourceRanges { get; init; }
 
     [JsonPropertyName("loadBalancerClass")]
     [Doc(
-        "Who makes the load balancer, such as example.com/internal; the cloud's default when absent."
-            + " Kubernetes knows it since 1.21, and lets nobody change it while type is LoadBalancer."
+        "The load balancer implementation, such as example.com/internal; the cloud's default when absent. Kubernetes"
+            + " does not allow it to change while type is LoadBalancer."
     )]
     [Pattern(LabelText.Name, "example.com/internal", MaxLength = 317)]
     public string? LoadBalancerClass { get; init; }

@@ -42,7 +42,7 @@ public sealed record SnapshotSpec
 
     [JsonPropertyName("path")]
     [Doc("The file's path there, below its prefix, such as old/etcd.db.")]
-    [Pattern(Patterns.ObjectPrefix, "old/etcd.db", MaxLength = 512)]
+    [Pattern(Patterns.ObjectPath, "old/etcd.db", MaxLength = 512)]
     public string? Path { get; init; }
 }
 

@@ -4,23 +4,38 @@ namespace Operator.Core;
 
 public sealed record StorageSpec
 {
+    public const string DefaultSize = "8Gi";
+
     [JsonPropertyName("size")]
     [Doc(
         "Size of each member's volume, such as 50Gi. Volumes grow where the StorageClass allows it, and never"
             + " shrink; what could not grow can be taken back."
     )]
-    [Default("8Gi")]
+    [Default(DefaultSize)]
     [Size("100Mi", "50Gi")]
-    public Quantity Size { get; init; } = new("8Gi");
+    public Quantity Size { get; init; } = new(DefaultSize);
 
     [JsonPropertyName("storageClassName")]
     [Doc(
-        "StorageClass of the volumes (storageClass in CloudNativePG), such as fast; the default class of"
-            + " Kubernetes when absent. When another one is named, members are replaced one by one: a new one joins"
-            + " before an old one leaves."
+        "StorageClass of the volumes (storageClass in CloudNativePG), such as fast; the default class when absent. The"
+            + " empty string binds existing PersistentVolumes that have no class. Changing it replaces the members one"
+            + " at a time: a new member joins before an old one leaves."
     )]
-    [Pattern(Patterns.ObjectName, "fast", MaxLength = 253)]
+    [Pattern(Patterns.ObjectNameOrEmpty, "fast", MaxLength = 253)]
     public string? StorageClassName { get; init; }
+
+    [JsonPropertyName("volumeAttributesClassName")]
+    [Doc(
+        "VolumeAttributesClass of the volumes, such as high-iops. Changing it modifies the existing PVCs in place;"
+            + " removing it leaves them as they are. Requires Kubernetes 1.34, or the feature gate"
+            + " VolumeAttributesClass."
+    )]
+    [Pattern(Patterns.ObjectNameOrEmpty, "high-iops", MaxLength = 253)]
+    public string? VolumeAttributesClassName
+    {
+        get;
+        init => field = value is "" ? null : value;
+    }
 
     [JsonPropertyName("retentionPolicy")]
     [Doc("What becomes of volumes that are no longer used.")]

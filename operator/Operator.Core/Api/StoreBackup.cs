@@ -20,7 +20,7 @@ namespace Operator.Core;
     Description = "What is waited for, or what went wrong",
     Priority = 1
 )]
-public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>
+public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>, IHasStatus
 {
     [JsonPropertyName("apiVersion")]
     public string ApiVersion { get; set; } = StoreCluster.ApiVersionText;
@@ -39,6 +39,8 @@ public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>
     [JsonPropertyName("status")]
     [Doc("What became of it.")]
     public StoreBackupStatus? Status { get; init; }
+
+    object? IHasStatus.Status => Status;
 }
 
 public sealed record StoreBackupSpec

@@ -34,7 +34,11 @@ namespace Operator.Core;
     Description = "What comes next, or what is wrong",
     Priority = 1
 )]
-public sealed record StoreBackupSchedule : IKubernetesObject<V1ObjectMeta>
+[Cel(
+    "size(self.metadata.name) <= 240",
+    "metadata.name must be at most 240 characters, because the names of StoreBackups are derived from it"
+)]
+public sealed record StoreBackupSchedule : IKubernetesObject<V1ObjectMeta>, IHasStatus
 {
     public const string KindText = "StoreBackupSchedule";
 
@@ -54,6 +58,8 @@ public sealed record StoreBackupSchedule : IKubernetesObject<V1ObjectMeta>
     [JsonPropertyName("status")]
     [Doc("What became of it.")]
     public StoreBackupScheduleStatus? Status { get; init; }
+
+    object? IHasStatus.Status => Status;
 }
 
 public sealed record StoreBackupScheduleSpec
@@ -74,7 +80,7 @@ public sealed record StoreBackupScheduleSpec
             + " both days are limited, one of them has to fit, as in a CronJob."
     )]
     [Pattern(Patterns.Cron, "0 2 * * *", MaxLength = 100)]
-    [Cel(Patterns.WithoutSeconds, "a schedule has five fields; leave out the seconds, as in 0 2 * * *")]
+    [Cron]
     public required string Schedule { get; init; }
 
     [JsonPropertyName("timeZone")]
@@ -84,6 +90,7 @@ public sealed record StoreBackupScheduleSpec
     )]
     [Default("UTC")]
     [Pattern(Patterns.TimeZone, "Europe/Lisbon", MaxLength = 64)]
+    [TimeZone]
     public string TimeZone { get; init; } = "UTC";
 
     [JsonPropertyName("suspend")]

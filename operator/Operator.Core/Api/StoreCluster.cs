@@ -44,7 +44,7 @@ namespace Operator.Core;
     "!self.metadata.name.matches('-[0-9]+-client$')",
     "metadata.name must not end in a number and -client: the Service of another cluster's member could have that name"
 )]
-public sealed record StoreCluster : IKubernetesObject<V1ObjectMeta>
+public sealed record StoreCluster : IKubernetesObject<V1ObjectMeta>, IHasStatus
 {
     public const string ApiVersionText = "storecluster.io/v1beta1";
     public const string KindText = "StoreCluster";
@@ -65,6 +65,8 @@ public sealed record StoreCluster : IKubernetesObject<V1ObjectMeta>
     [JsonPropertyName("status")]
     [Doc("What the operator saw last.")]
     public StoreClusterStatus? Status { get; init; }
+
+    object? IHasStatus.Status => Status;
 
     /// <summary>What is wrong with a part of the spec that could not be read, and is missing here; null when all
     /// was.</summary>

@@ -4,10 +4,7 @@ namespace Operator.Core;
 
 [Cel(
     "!has(self.version) || !has(self.image) || !self.image.matches(':[^/]+$') || (self.image +"
-        + " '@').contains(':' + self.version + '@')"
-        // Clusters that have both go on.
-        + " || (has(oldSelf.version) && self.version == oldSelf.version && has(oldSelf.image) && self.image =="
-        + " oldSelf.image)",
+        + " '@').contains(':' + self.version + '@')",
     "version does nothing beside an image with a tag or digest of its own: leave one of them out"
 )]
 [Cel(
@@ -17,6 +14,13 @@ namespace Operator.Core;
         + " && self.services.client.type != 'ClusterIP'))",
     "a NodePort or LoadBalancer Service would expose all data without authentication: set tls.client.mode to Mutual,"
         + " add auth, or set services.allowUnauthenticated to true"
+)]
+[Cel(
+    "!has(self.server) || !has(self.server.quota) || 5.0 * quantity(string(self.server.quota)).asApproximateFloat()"
+        + " <= 4.0 * quantity(has(self.storage) && has(self.storage.size) ? string(self.storage.size)"
+        + $" : '{StorageSpec.DefaultSize}').asApproximateFloat()",
+    $"server.quota must not exceed 80% of storage.size (default {StorageSpec.DefaultSize}), because the log shares the"
+        + " volume; lower the quota or raise the size"
 )]
 public sealed record StoreClusterSpec
 {
@@ -184,6 +188,7 @@ public sealed record ClusterReference
     public required string Name { get; init; }
 }
 
+[ResourceRules]
 public sealed record ResourcesSpec
 {
     [JsonPropertyName("requests")]

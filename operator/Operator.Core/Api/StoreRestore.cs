@@ -27,7 +27,7 @@ namespace Operator.Core;
     Description = "What is waited for, what to confirm, or what went wrong",
     Priority = 1
 )]
-public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>
+public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
 {
     public const string KindText = "StoreRestore";
 
@@ -65,6 +65,8 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>
     [JsonPropertyName("status")]
     [Doc("What became of it.")]
     public StoreRestoreStatus? Status { get; init; }
+
+    object? IHasStatus.Status => Status;
 }
 
 [Cel(
@@ -140,6 +142,7 @@ public sealed record StoreRestoreSpec
             + " later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
     )]
     [Pattern(Patterns.Moment, "2026-11-27T20:34:00Z", MaxLength = 33)]
+    [Timestamp]
     public string? Time { get; init; }
 
     [JsonPropertyName("revision")]

@@ -25,6 +25,11 @@ public sealed record TlsSpec
             + " balancer. Changing them restarts no member. Ignored for provided certificates."
     )]
     [ListSet]
+    [Pattern(
+        "^(([*][.])?[a-z0-9]([-a-z0-9_.]*[a-z0-9])?|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$",
+        "store.example.com",
+        MaxLength = 253
+    )]
     public IReadOnlyList<string>? ExtraSans { get; init; }
 
     [JsonPropertyName("rotateCABefore")]
@@ -33,6 +38,7 @@ public sealed record TlsSpec
             + " with their certificates."
     )]
     [Pattern(Patterns.Moment, "2026-11-27T20:34:00Z", MaxLength = 33)]
+    [Timestamp]
     public string? RotateCABefore { get; init; }
 
     /// <summary>180 days: longer than the interval between two minor Kubernetes releases, each of which restarts most
@@ -99,6 +105,7 @@ public sealed record PeerTlsSpec
     "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1",
     "an issuer needs exactly one of selfSigned, provided and certManager"
 )]
+[Atomic]
 public sealed record IssuerSpec
 {
     public const string Default = """{"selfSigned":{}}""";

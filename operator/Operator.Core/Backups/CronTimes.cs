@@ -19,11 +19,6 @@ public sealed record CronTimes(IReadOnlyList<CronExpression> Expressions, TimeZo
         string field = "spec.schedule"
     )
     {
-        if (text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, .. { Length: 5 } rest])
-            return (
-                null,
-                $"{field} is \"{text}\", which has 6 fields; leave out the seconds: {string.Join(' ', rest)}"
-            );
         try
         {
             var times = new CronTimes([.. Split(text).Select(one => CronExpression.Parse(one))], zone);

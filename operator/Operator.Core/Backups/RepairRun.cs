@@ -149,21 +149,8 @@ static class RepairRun
             };
     }
 
-    /// <summary>The schema's rules once more, for API servers that ignore CEL.</summary>
-    public static string? Unfit(StoreRestoreSpec spec)
-    {
-        if (FieldLimits.Check(spec, "spec") is { } limit)
-            return limit;
-        return (spec.BackupRef ?? (object?)spec.From ?? spec.ClusterId ?? spec.Time ?? (object?)spec.Revision) is null
-            ? null
-            : "spec has member beside backupRef, from, clusterID, time or revision; make another StoreRestore"
-                + " with member alone";
-    }
-
     static string? Refusal(StoreRestoreSpec spec, RestoreSurroundings around)
     {
-        if (Unfit(spec) is { } unfit)
-            return unfit;
         if (around.Cluster is not { Metadata.DeletionTimestamp: null } cluster)
             return $"there is no StoreCluster {spec.Cluster} in this namespace";
         if (around.Other is { } other)

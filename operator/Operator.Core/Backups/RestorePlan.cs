@@ -14,7 +14,7 @@ abstract record RestorePlan
     public sealed record Refused(string Message) : RestorePlan;
 
     public static RestorePlan Of(StoreRestoreSpec spec, RestoreSurroundings around, DateTime now) =>
-        Unfit(spec, now)
+        InFuture(spec, now)
         ?? NotNow(spec, around)
         ?? (RestorePlan)(
             SourceOf(spec, around) switch
@@ -35,35 +35,11 @@ abstract record RestorePlan
             _ => "the latest state that is backed up",
         };
 
-    /// <summary>The schema's rules once more, for API servers that ignore CEL.</summary>
-    public static Refused? Unfit(StoreRestoreSpec spec, DateTime now)
-    {
-        if (FieldLimits.Check(spec, "spec") is { } limit)
-            return new Refused(limit);
-        if (spec is { BackupRef: not null, From: not null })
-            return new Refused(
-                "spec has backupRef and from; make another StoreRestore with the name of a StoreBackup or a"
-                    + " location, and not both"
-            );
-        if (spec is { BackupRef: not null, ClusterId: not null })
-            return new Refused(
-                "spec has clusterID beside backupRef; make another StoreRestore without it, for the"
-                    + " StoreBackup knows its own"
-            );
-        if (spec is { Time: not null, Revision: not null })
-            return new Refused(
-                "spec has time and revision; make another StoreRestore with one of them, or neither for the latest"
-            );
-        if (spec.From is { } from && BackupValidation.Target("spec.from", from) is { } target)
-            return new Refused(target);
-        if (spec.Time is not { } text)
-            return null;
-        if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
-            return new Refused(
-                $"spec.time is \"{text}\", which is no moment of the calendar; write it like 2026-11-27T20:34:00Z"
-            );
-        return time.UtcDateTime > now ? new Refused($"spec.time is {text}, which is still to come") : null;
-    }
+    /// <summary>CEL has no access to the current time.</summary>
+    static Refused? InFuture(StoreRestoreSpec spec, DateTime now) =>
+        spec.Time is { } time && DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).UtcDateTime > now
+            ? new Refused($"spec.time is {time}, which is in the future")
+            : null;
 
     static Refused? NotNow(StoreRestoreSpec spec, RestoreSurroundings around)
     {

@@ -75,11 +75,6 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
         };
     }
 
-    /// <summary>What is wrong with it, whatever the cluster is like; null when nothing is. A moment still to come is
-    /// waited for.</summary>
-    public static string? Mistake(StoreRestoreSpec spec) =>
-        spec.Member is null ? RestorePlan.Unfit(spec, DateTime.MaxValue)?.Message : RepairRun.Unfit(spec);
-
     /// <summary>The words that confirm it while this epoch lasts.</summary>
     public static string Words(StoreCluster cluster) => $"{cluster.Metadata.Name}@epoch={EpochOf(cluster)}";
 

@@ -270,21 +270,13 @@ public sealed record ScheduleRun(
 
     static bool Ended(StoreBackup backup) => backup.Status is { Ended: true };
 
-    /// <summary>What its owner has to correct; null when nothing is wrong.</summary>
+    /// <summary>An error in the schedule that CEL cannot detect; null if there is none.</summary>
     public static string? Mistake(StoreBackupSchedule schedule) =>
-        FieldLimits.Check(schedule.Spec, "spec")
-        ?? Wrong(schedule, CronTimes.ZoneOf(schedule.Spec.TimeZone), out _)?.Message;
+        Wrong(schedule, CronTimes.ZoneOf(schedule.Spec.TimeZone), out _)?.Message;
 
     static ConditionValue? Wrong(StoreBackupSchedule schedule, TimeZoneInfo? zone, out CronTimes? times)
     {
         times = null;
-        // Its StoreBackups' names have 13 characters more.
-        if (schedule.Metadata.Name.Length > 240)
-            return new ConditionValue(
-                "False",
-                Reason.InvalidSpec,
-                "metadata.name must be at most 240 characters: the names of StoreBackups are made from it"
-            );
         if (zone is null)
             return new ConditionValue(
                 "False",

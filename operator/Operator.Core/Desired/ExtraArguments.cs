@@ -1,5 +1,3 @@
-using System.Text.RegularExpressions;
-
 namespace Operator.Core;
 
 /// <summary>spec.server.extraArgs: flags of the store that have no field.</summary>
@@ -43,35 +41,19 @@ static class ExtraArguments
         ["wal-dir"] = null,
     };
 
-    static readonly Regex Flag = new(
-        @"^--[a-z][a-z0-9-]*(=.*)?\z",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking
-    );
+    /// <summary>A regular expression for the arguments that set one of these flags.</summary>
+    internal static string Matching(IEnumerable<string> flags) =>
+        $"^--({string.Join('|', flags.Select(flag => flag.EndsWith('-') ? flag : $"{flag}(=|$)"))})";
+}
 
-    /// <summary>Null when all may be passed on; else which may not, and what to do.</summary>
-    public static string? Check(IReadOnlyList<string>? arguments)
-    {
-        foreach (var argument in arguments ?? [])
-        {
-            if (!Flag.IsMatch(argument))
-                return $"spec.server.extraArgs has \"{argument}\"; write flags such as --max-concurrent-streams=100";
-            if (IsTaken(argument))
-                return $"spec.server.extraArgs has {argument.Split('=')[0]}, which the operator sets;"
-                    + $" {(FieldOf(argument) is { } field ? $"use {field} instead" : "leave it out")}";
-        }
-
-        return null;
-    }
-
-    public static bool IsTaken(string argument) => Entry(argument) is not null;
-
-    static string? FieldOf(string argument) => Entry(argument) is { } entry ? Taken[entry] : null;
-
-    static string? Entry(string argument)
-    {
-        var name = argument.Split('=')[0][2..];
-        return Taken.Keys.FirstOrDefault(taken =>
-            taken.EndsWith('-') ? name.StartsWith(taken, StringComparison.Ordinal) : name == taken
-        );
-    }
+/// <summary>Rejects the flags in <see cref="ExtraArguments.Taken"/>, and names the field to use instead.</summary>
+public sealed class ReservedFlagsAttribute : RulesAttribute
+{
+    public override IEnumerable<CelRule> Rules =>
+        ExtraArguments
+            .Taken.GroupBy(flag => flag.Value, flag => flag.Key)
+            .Select(flags => new CelRule(
+                $"!self.matches('{ExtraArguments.Matching(flags)}')",
+                $"the operator manages this flag; {(flags.Key is { } other ? $"use {other} instead" : "remove it")}"
+            ));
 }

@@ -321,6 +321,9 @@ public static class MemberStatefulSet
                 StorageClassName = made?.Spec.VolumeClaimTemplates is [{ Spec: { } claim }]
                     ? claim.StorageClassName
                     : cluster.Spec.Storage.StorageClassName,
+                VolumeAttributesClassName = made?.Spec.VolumeClaimTemplates is [{ Spec: { } existing }]
+                    ? existing.VolumeAttributesClassName
+                    : cluster.Spec.Storage.VolumeAttributesClassName,
                 Resources = new V1VolumeResourceRequirements
                 {
                     Requests = new Dictionary<string, ResourceQuantity>

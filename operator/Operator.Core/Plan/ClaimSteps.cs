@@ -17,6 +17,9 @@ public abstract partial record Step
     /// <summary>Asks for a larger volume, in place.</summary>
     public sealed record ResizeClaim(string Claim, string Uid, Quantity Size) : ClaimChange;
 
+    /// <summary>Sets the VolumeAttributesClass, in place.</summary>
+    public sealed record ModifyClaim(string Claim, string Uid, string AttributesClass) : ClaimChange;
+
     /// <summary>Has a volume claim say whose data it holds.</summary>
     public sealed record MarkClaim(string Claim, DataMark Mark) : ClaimChange;
 

@@ -32,7 +32,7 @@ static class FormationRules
                 // Above all that is there, so that this is the one which an applied StoreCluster goes on with next
                 // time.
                 Epoch = left.Count > 0 ? left.Max(data => data.Mark.Epoch) + 1 : begun?.Epoch,
-                Bootstrap = BootstrapValidation.Latch(view.Spec),
+                Bootstrap = BootstrapLatch.Latch(view.Spec),
                 Restore = view.Spec.Bootstrap?.Restore?.Backup is null
                     ? null
                     : (source as RestoreSource.Found)?.Restore,
@@ -44,7 +44,7 @@ static class FormationRules
     /// with, or beside this very data. One that never formed holds nothing that could be hidden.</summary>
     static bool IsLeftAlone(StoreClusterSpec spec, FormerData data) =>
         (
-            !BootstrapValidation.IsLatched(spec, data.Mark.Bootstrap)
+            !BootstrapLatch.IsLatched(spec, data.Mark.Bootstrap)
             && (!data.Formed || spec.Bootstrap is { Restore: not null } or { Etcd: not null })
         ) || (data.Mark.ClusterId is { } id && spec.Bootstrap?.IgnoreVolumesOf?.Contains(id) == true);
 

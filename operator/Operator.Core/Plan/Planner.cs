@@ -54,6 +54,7 @@ public static class Planner
         new(RuleId.Scale, Agreement.Needed(MembershipRules.Scale)),
         new(RuleId.Leftover, Agreement.Needed(VolumeRules.Leftover)),
         new(RuleId.Expand, VolumeRules.Expand),
+        new(RuleId.ModifyVolumes, VolumeRules.Modify),
         new(RuleId.LeftoverCertificates, CertificateRules.Leftovers),
     ];
 

@@ -34,6 +34,7 @@ static class StepText
             Step.DeleteBudget delete => $"deleting PodDisruptionBudget {delete.Budget}",
             Step.DeleteClaim delete => $"deleting volume claim {delete.Claim}",
             Step.ResizeClaim resize => $"asking for {resize.Size} for volume claim {resize.Claim}",
+            Step.ModifyClaim modify => $"setting VolumeAttributesClass {modify.AttributesClass} on PVC {modify.Claim}",
             Step.Inherit inherit => $"labelling {inherit.Kind} {inherit.Name}",
             Step.OwnClaim own =>
                 $"volume claim {own.Claim} will {(own.Owned ? "be deleted" : "stay")} when the StoreCluster is deleted",

@@ -105,7 +105,12 @@ static class VolumeRules
         var size = Amount(wanted.Size.ToResourceQuantity());
         return (
                 set.Spec.VolumeClaimTemplates?.FirstOrDefault() is { } template
-                && (template.Spec?.StorageClassName != wanted.StorageClassName || Requested(template) != size)
+                && (
+                    template.Spec?.StorageClassName != wanted.StorageClassName
+                    || Requested(template) != size
+                    // An API server without the feature drops the field, so its absence is no difference.
+                    || (template.Spec?.VolumeAttributesClassName is { } has && has != wanted.VolumeAttributesClassName)
+                )
             )
             || (
                 IsOlder(claim, set)
@@ -228,6 +233,30 @@ static class VolumeRules
     public static Decision Expand(Diagnosis diagnosis) =>
         diagnosis.Operation is null ? Resize(diagnosis) : Decision.NothingToDo;
 
+    /// <summary>Sets the VolumeAttributesClass of each bound PVC. Kubernetes does not allow removing it.</summary>
+    public static Decision Modify(Diagnosis diagnosis)
+    {
+        if (diagnosis.View.Spec.Storage.VolumeAttributesClassName is not { } wanted)
+            return Decision.NothingToDo;
+        var claims = diagnosis
+            .Members.Select(member => member.Claim)
+            .OfType<V1PersistentVolumeClaim>()
+            .Where(claim => claim is { Metadata.DeletionTimestamp: null, Status.Phase: "Bound" })
+            .ToList();
+        var steps = claims
+            .Where(claim => claim.Spec.VolumeAttributesClassName != wanted)
+            .Select(claim => new Step.ModifyClaim(claim.Metadata.Name, claim.Metadata.Uid, wanted));
+        if (diagnosis.View.First(steps) is { } modify)
+            return modify;
+        return claims.FirstOrDefault(claim => claim.Status.ModifyVolumeStatus is not null) is { } pending
+            ? new Decision.Decline(
+                Reason.VolumeModifying,
+                $"the change of PVC {pending.Metadata.Name} to VolumeAttributesClass {wanted} is"
+                    + $" {pending.Status.ModifyVolumeStatus.Status}; see the events of the PVC"
+            )
+            : Decision.NothingToDo;
+    }
+
     static Decision Resize(Diagnosis diagnosis)
     {
         var wanted = Amount(diagnosis.View.Spec.Storage.Size.ToResourceQuantity());
@@ -272,7 +301,7 @@ static class VolumeRules
     {
         var asked = set?.Spec.VolumeClaimTemplates?.FirstOrDefault()?.Spec;
         return claim?.Spec is { } made
-            ? made.StorageClassName != wanted
+            ? (made.StorageClassName ?? "") != wanted
                 && (set is null || asked?.StorageClassName != wanted || IsOlder(claim, set))
             : asked is not null && asked.StorageClassName != wanted;
     }
@@ -313,8 +342,7 @@ static class VolumeRules
                 claim
             );
         var least = view.Claims.Where(claim => HoldsData(view, claim) && !IsOfFormerClass(claim)).Min(Used);
-        // An invalid size is none to compare with: what is wrong with it is said elsewhere.
-        return least is { } bytes && wanted.Size.IsValid && bytes > Amount(wanted.Size.ToResourceQuantity())
+        return least is { } bytes && bytes > Amount(wanted.Size.ToResourceQuantity())
             ? new Quantity(bytes % Mebibyte == 0 ? $"{bytes / Mebibyte:0}Mi" : $"{bytes}")
             : wanted.Size;
     }

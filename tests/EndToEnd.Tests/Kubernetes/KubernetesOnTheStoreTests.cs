@@ -39,7 +39,7 @@ public sealed class KubernetesOnTheStoreTests(ITestOutputHelper output)
             }
             var result = await selfTest;
             output.WriteLine($"the leader was killed {kills} times\n{result.Output}");
-            if (result.ExitCode != 0 && !IsOnlyLate(result.Output))
+            if (result.ExitCode != 0)
                 Assert.Fail(
                     $"the self-test failed, the leader having been killed {kills} times:\n{result}\n{store.Logs()}"
                 );
@@ -52,18 +52,5 @@ public sealed class KubernetesOnTheStoreTests(ITestOutputHelper output)
 
         Task<ShellResult> KubeAsync(string script, TimeSpan limit, params string[] arguments) =>
             Own.RunAsync(script, limit, arguments);
-    }
-
-    /// <summary>
-    /// Kubelets of Kubernetes 1.20 overlook now and then that a deleted pod's container is gone, whoever keeps the API
-    /// server's data, and find out up to a minute later. Three pods in a row can take longer than the self-test waits
-    /// for a rolling update; what it looks at next says whether the update came about.
-    /// </summary>
-    static bool IsOnlyLate(string selfTest)
-    {
-        var lines = selfTest.Split('\n');
-        return lines.Where(line => line.StartsWith("FAIL", StringComparison.Ordinal)).ToList()
-                is ["FAIL rolling update"]
-            && lines.Any(line => line.StartsWith("ok   ... has the new version", StringComparison.Ordinal));
     }
 }

@@ -6,8 +6,8 @@ using k8s.Models;
 
 namespace Operator.Tests;
 
-/// <summary>The rules of x-kubernetes-validations, with Kubernetes' quantity library, as an API server of 1.25 and
-/// later applies them.</summary>
+/// <summary>Evaluates x-kubernetes-validations, with the part of Kubernetes' quantity library that the CRDs
+/// use.</summary>
 static class CelRules
 {
     sealed record Amount(decimal Value);
@@ -54,7 +54,7 @@ static class CelRules
             {
                 return (bool)program(variables.ToDictionary(one => one.Name, one => Plain(one.Value)))!;
             }
-            catch (FormatException)
+            catch (Exception failure) when (failure is FormatException or OverflowException or CelException)
             {
                 // A rule that cannot be worked out, as of a quantity that is none, does not hold.
                 return false;
@@ -68,8 +68,17 @@ static class CelRules
         environment.RegisterFunction("quantity", [typeof(string)], arguments => new Amount(
             new ResourceQuantity((string)arguments[0]!).ToDecimal()
         ));
-        environment.RegisterFunction("compareTo", [typeof(Amount), typeof(Amount)], arguments =>
-            (long)((Amount)arguments[0]!).Value.CompareTo(((Amount)arguments[1]!).Value)
+        environment.RegisterFunction("isQuantity", [typeof(string)], arguments =>
+            new Core.Quantity((string)arguments[0]!).IsValid
+        );
+        environment.RegisterFunction("asApproximateFloat", [typeof(Amount)], arguments =>
+            (double)((Amount)arguments[0]!).Value
+        );
+        environment.RegisterFunction("isLessThan", [typeof(Amount), typeof(Amount)], arguments =>
+            ((Amount)arguments[0]!).Value < ((Amount)arguments[1]!).Value
+        );
+        environment.RegisterFunction("isGreaterThan", [typeof(Amount), typeof(Amount)], arguments =>
+            ((Amount)arguments[0]!).Value > ((Amount)arguments[1]!).Value
         );
         return environment;
     }
@@ -87,7 +96,8 @@ static class CelRules
                 JsonValueKind.String => (string)value!,
                 JsonValueKind.True => true,
                 JsonValueKind.False => false,
-                _ => long.Parse(value.ToJsonString(), CultureInfo.InvariantCulture),
+                _ when long.TryParse(value.ToJsonString(), CultureInfo.InvariantCulture, out var whole) => whole,
+                _ => (object)double.Parse(value.ToJsonString(), CultureInfo.InvariantCulture),
             },
         };
 }

@@ -1,38 +1,40 @@
 using System.Text.Json.Nodes;
 using Operator.Core;
+using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>An API server that has the generated definition of StoreCluster.</summary>
-/// <param name="cel">Whether it is new enough (1.25) to apply the definition's CEL rules.</param>
-sealed class CrdAdmission(bool cel)
+/// <summary>Keeps specs that admission rejects out of the simulated walks. It is not the reference:
+/// <see cref="KubernetesAdmissionTests"/> and <see cref="KubernetesApplyWalkTests"/> compare it with a real API
+/// server.</summary>
+static class CrdAdmission
 {
-    static readonly JsonObject Root = (JsonObject)
-        CrdBuilder.Build(typeof(StoreCluster))["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!;
+    static readonly Dictionary<string, JsonObject> Roots = new[]
+    {
+        typeof(StoreCluster),
+        typeof(StoreBackup),
+        typeof(StoreBackupSchedule),
+        typeof(StoreRestore),
+    }.ToDictionary(
+        kind => kind.Name,
+        kind => (JsonObject)CrdBuilder.Build(kind)["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!
+    );
 
-    /// <summary>The schema of spec.</summary>
-    public static JsonObject Spec { get; } = (JsonObject)Root["properties"]!["spec"]!;
+    /// <summary>The schema of a StoreCluster's spec.</summary>
+    public static JsonObject Spec { get; } = (JsonObject)Roots[nameof(StoreCluster)]["properties"]!["spec"]!;
 
     public static JsonObject Filled(JsonObject spec) => StructuralSchema.Filled(Spec, spec);
 
-    /// <summary>Null when a StoreCluster with this spec (defaults filled in) is let in; else why not.</summary>
-    /// <param name="old">The spec that it has now; null when it is made.</param>
-    public string? Refusal(string name, JsonObject spec, JsonObject? old)
+    /// <summary>Null if a StoreCluster with this spec is accepted; otherwise the first error.</summary>
+    /// <param name="old">The current spec; null for a create.</param>
+    public static string? Refusal(JsonObject spec, JsonObject? old)
     {
-        if (StructuralSchema.Errors(Spec, spec, "spec").FirstOrDefault() is { } structural)
-            return structural;
-        return cel
-            ? CelRules
-                .Errors(Root, Whole(name, spec), old is null ? null : Whole(name, old), "")
-                .FirstOrDefault()
-                ?.TrimStart('.')
-            : null;
+        var filled = Filled(spec);
+        return StructuralSchema.Errors(Spec, filled, "spec").FirstOrDefault()
+            ?? CelRules.Errors(Spec, filled, old is null ? null : Filled(old), "spec").FirstOrDefault();
     }
 
-    static JsonObject Whole(string name, JsonObject spec) =>
-        new()
-        {
-            ["metadata"] = new JsonObject { ["name"] = name },
-            ["spec"] = spec.DeepClone(),
-        };
+    /// <summary>A real API server rejects a status that violates the schema, which would stop the reconcile.</summary>
+    public static void AssertStatusFits(string kind, JsonNode status) =>
+        Assert.Empty(StructuralSchema.Errors((JsonObject)Roots[kind]["properties"]!["status"]!, status, "status"));
 }

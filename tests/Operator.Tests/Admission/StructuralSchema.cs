@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -9,6 +10,8 @@ namespace Operator.Tests;
 /// type, outside of a range, a pattern or a list.</summary>
 static class StructuralSchema
 {
+    static readonly ConcurrentDictionary<string, Regex> Patterns = new(StringComparer.Ordinal);
+
     /// <summary>The value with all defaults, those of filled-in objects too.</summary>
     public static JsonObject Filled(JsonObject schema, JsonObject value)
     {
@@ -27,22 +30,6 @@ static class StructuralSchema
 
         return filled;
     }
-
-    /// <summary>The value without fields that the schema does not know.</summary>
-    public static JsonNode? Pruned(JsonObject schema, JsonNode? value) =>
-        value switch
-        {
-            JsonObject item when schema["properties"] is JsonObject properties => new JsonObject(
-                item.Where(field => properties.ContainsKey(field.Key))
-                    .Select(field =>
-                        KeyValuePair.Create(field.Key, Pruned((JsonObject)properties[field.Key]!, field.Value))
-                    )
-            ),
-            JsonArray list when schema["items"] is JsonObject item => new JsonArray([
-                .. list.Select(one => Pruned(item, one)),
-            ]),
-            _ => value?.DeepClone(),
-        };
 
     public static IEnumerable<(string Name, JsonObject Schema)> Properties(JsonObject schema) =>
         (schema["properties"] as JsonObject ?? []).Select(property => (property.Key, (JsonObject)property.Value!));
@@ -74,10 +61,19 @@ static class StructuralSchema
             "string" => value?.GetValueKind() == JsonValueKind.String,
             "boolean" => value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False,
             "integer" => IsInteger(value),
+            null => true,
             _ => throw new NotSupportedException($"a schema of type {type}"),
         };
         return fits ? null : $"must be of type {type}";
     }
+
+    /// <summary>In .NET, unlike in Go, $ also matches before a final line break.</summary>
+    static Regex Compile(string pattern) =>
+        new(
+            pattern.EndsWith('$') ? pattern[..^1] + "\\z" : pattern,
+            RegexOptions.CultureInvariant,
+            TimeSpan.FromSeconds(10)
+        );
 
     static bool IsInteger(JsonNode? value) =>
         value?.GetValueKind() == JsonValueKind.Number
@@ -144,15 +140,7 @@ static class StructuralSchema
             var text = (string)value!;
             if ((int?)schema["maxLength"] < text.Length)
                 yield return $"is longer than {schema["maxLength"]}";
-            if (
-                (string?)schema["pattern"] is { } pattern
-                && !Regex.IsMatch(
-                    text,
-                    pattern.EndsWith('$') ? pattern[..^1] + "\\z" : pattern,
-                    RegexOptions.CultureInvariant,
-                    TimeSpan.FromSeconds(1)
-                )
-            )
+            if ((string?)schema["pattern"] is { } pattern && !Patterns.GetOrAdd(pattern, Compile).IsMatch(text))
                 yield return $"does not match {pattern}";
         }
     }

@@ -35,7 +35,7 @@ public sealed class FieldTests
         ["spec.tls.extraSANs"] = "A_new_name_is_signed_for",
         ["spec.tls.rotateCABefore"] = "It_begins_by_age_and_where_it_is_from_before_a_moment",
         ["spec.tls.caOverlapSeconds"] = "Without_confirmation_the_rotation_continues_when_the_overlap_ends",
-        ["spec.backup.unencrypted"] = "Backups_in_clear_have_to_be_wanted",
+        ["spec.backup.unencrypted"] = "A_manifest_is_accepted_or_rejected_with_the_field_and_the_remedy",
         ["spec.backup.recoveryPointSeconds"] =
             "The_condition_turns_when_the_last_moment_has_become_too_old_without_anybody_saying_so",
         ["spec.services.allowUnauthenticated"] = nameof(

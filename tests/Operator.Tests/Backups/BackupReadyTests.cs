@@ -380,7 +380,7 @@ public sealed class BackupReadyTests
                     }
                 ),
             "not formed" => new World().Named().Spec(WithBackups),
-            "invalid" => Backed().Spec(spec => spec with { Backup = spec.Backup! with { RecoveryPointSeconds = 30 } }),
+            "invalid" => Backed().Spec(InvalidSpecs.Of),
             _ => throw new ArgumentOutOfRangeException(nameof(situation), situation, null),
         };
 

@@ -21,8 +21,7 @@ public sealed class RestoreRunTests
     [InlineData("no backups and no safety", "has no backups of its own")]
     [InlineData("unknown StoreBackup", "there is no StoreBackup monday")]
     [InlineData("failed StoreBackup", "StoreBackup monday failed: the bucket is full")]
-    [InlineData("in the future", "which is still to come")]
-    [InlineData("no date", "which is no moment of the calendar")]
+    [InlineData("in the future", "which is in the future")]
     [InlineData("before the first", "make another StoreRestore with that clusterID")]
     [InlineData(
         "no longer kept",
@@ -33,12 +32,7 @@ public sealed class RestoreRunTests
     [InlineData("not backed up yet", "only what was until")]
     [InlineData("parts of all backups are gone", "the cluster has no backups yet")]
     [InlineData("revision too new", "revision 91 is not backed up; the newest that is, is 90")]
-    [InlineData("time and revision", "spec has time and revision")]
-    [InlineData("two sources", "spec has backupRef and from")]
-    [InlineData("two targets", "spec.from needs one of s3, azure and volume")]
     [InlineData("no private key", "make another StoreRestore with the Secret that does in encryptionKeySecret")]
-    [InlineData("id beside a StoreBackup", "spec has clusterID beside backupRef")]
-    [InlineData("bad name", "spec.cluster")]
     public void What_it_waits_for_or_what_is_wrong_is_said_and_nothing_is_done_though_it_is_confirmed(
         string situation,
         string words
@@ -113,9 +107,6 @@ public sealed class RestoreRunTests
             case "in the future":
                 spec = spec with { Time = "2026-11-23T10:00:01Z" };
                 break;
-            case "no date":
-                spec = spec with { Time = "2026-13-23T10:00:01Z" };
-                break;
             case "before the first":
                 around = around with
                 {
@@ -162,31 +153,8 @@ public sealed class RestoreRunTests
             case "revision too new":
                 spec = spec with { Revision = 91 };
                 break;
-            case "time and revision":
-                spec = spec with { Revision = 9, Time = "2026-11-23T09:00:00Z" };
-                break;
-            case "two sources":
-                spec = spec with
-                {
-                    BackupRef = new() { Name = "monday" },
-                    From = bucket,
-                };
-                break;
-            case "two targets":
-                spec = spec with { From = bucket with { Volume = new VolumeTargetSpec { ClaimName = "backups" } } };
-                break;
             case "no private key":
                 around = around with { Cluster = ForPublicKey() };
-                break;
-            case "id beside a StoreBackup":
-                spec = spec with
-                {
-                    BackupRef = new() { Name = "monday" },
-                    ClusterId = "beef",
-                };
-                break;
-            case "bad name":
-                spec = spec with { ClusterRef = new() { Name = "Orders" } };
                 break;
         }
 

@@ -77,22 +77,6 @@ public sealed class RestoreTests
         }
     }
 
-    /// <summary>After helm rollback that operator compares it again.</summary>
-    [Fact]
-    public void What_an_earlier_operator_has_latched_is_known_and_stays_as_it_is()
-    {
-        var world = new World()
-            .Formed(1)
-            .Spec(spec => spec with { Bootstrap = new BootstrapSpec { Restore = From() } })
-            .Status(status => status with { Bootstrap = Fingerprint.Of(From()) });
-        var diagnosis = Diagnosis.Of(world.View());
-        Assert.Null(diagnosis.InvalidSpec);
-        Assert.Equal(
-            Fingerprint.Of(From()),
-            StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null).Bootstrap
-        );
-    }
-
     /// <summary>Else a StoreCluster that is applied again would go on with other data than it names.</summary>
     [Theory]
     [InlineData("https://a.example/get?file=a.db", "https://a.example/get?file=b.db", false)]
@@ -102,7 +86,7 @@ public sealed class RestoreTests
     public void A_snapshot_is_known_by_its_URL_whoever_has_signed_it(string one, string other, bool isSame)
     {
         static string Of(string url) =>
-            BootstrapValidation.StateOf(new RestoreSpec { Snapshot = new SnapshotSpec { Url = url } });
+            BootstrapLatch.StateOf(new RestoreSpec { Snapshot = new SnapshotSpec { Url = url } });
         Assert.Equal(isSame, Of(one) == Of(other));
     }
 
@@ -110,7 +94,7 @@ public sealed class RestoreTests
     public void Containers_of_one_name_in_two_accounts_hold_different_backups()
     {
         static string Of(string account) =>
-            BootstrapValidation.StateOf(
+            BootstrapLatch.StateOf(
                 new RestoreSpec
                 {
                     From = new BackupTargetSpec
@@ -289,7 +273,7 @@ public sealed class RestoreTests
             .Status(status =>
                 status with
                 {
-                    Bootstrap = BootstrapValidation.Latch(
+                    Bootstrap = BootstrapLatch.Latch(
                         new StoreClusterSpec { Bootstrap = new BootstrapSpec { Restore = From() } }
                     ),
                 }

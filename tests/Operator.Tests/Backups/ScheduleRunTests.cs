@@ -255,7 +255,6 @@ public sealed class ScheduleRunTests
 
     [Theory]
     [InlineData("61 2 * * *", "UTC", "InvalidSchedule", "between 0 and 59")]
-    [InlineData("0 0 2 * * *", "UTC", "InvalidSchedule", "has 6 fields; leave out the seconds: 0 2 * * *")]
     [InlineData("H 2 * * *", "UTC", "InvalidSchedule", "H")]
     [InlineData("0 0 31 2 *", "UTC", "InvalidSchedule", "no calendar has")]
     [InlineData("0 2 * * *", "Europe/Nowhere", "InvalidSchedule", "Europe/Nowhere")]

@@ -74,16 +74,14 @@ public sealed class ChartTests
         );
     }
 
-    [Theory]
-    [InlineData("1.20.2", false)]
-    [InlineData("1.31.0", true)]
-    public async Task The_definition_is_kept_and_carries_CEL_where_it_is_known(string version, bool known)
+    [Fact]
+    public async Task The_definition_is_kept_and_has_its_CEL_rules_on_the_oldest_supported_Kubernetes()
     {
-        var definition = (await RenderAsync("--kube-version", version))
+        var definition = (await RenderAsync("--kube-version", "1.29.0"))
             .OfType<V1CustomResourceDefinition>()
             .Single(definition => definition.Spec.Names.Kind == "StoreCluster");
         Assert.Equal("keep", definition.Metadata.Annotations["helm.sh/resource-policy"]);
-        Assert.Equal(known, definition.Spec.Versions[0].Schema.OpenAPIV3Schema.XKubernetesValidations is not null);
+        Assert.NotEmpty(definition.Spec.Versions[0].Schema.OpenAPIV3Schema.XKubernetesValidations);
         var written = Yaml.Read<V1CustomResourceDefinition>(CrdBuilder.Yaml<StoreCluster>());
         Assert.Equal(
             written.Metadata.Annotations[CrdBuilder.SchemaHashAnnotation],

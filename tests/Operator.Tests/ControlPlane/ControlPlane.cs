@@ -20,6 +20,8 @@ public sealed class ControlPlane : IAsyncLifetime
     /// <summary>A label of definitions that these tests made.</summary>
     const string Ours = "storecluster.io/made-by-tests";
 
+    readonly List<string> namespaces = [];
+
     Kubernetes? client;
 
     public string Namespace { get; } = $"store-{Guid.NewGuid():n}"[..18];
@@ -54,7 +56,8 @@ public sealed class ControlPlane : IAsyncLifetime
     {
         if (client is null)
             return;
-        await client.CoreV1.DeleteNamespaceAsync(Namespace);
+        foreach (var name in namespaces.Append(Namespace))
+            await client.CoreV1.DeleteNamespaceAsync(name);
         // A definition that an installed operator needs stays.
         foreach (
             var definition in (
@@ -63,6 +66,15 @@ public sealed class ControlPlane : IAsyncLifetime
         )
             await client.ApiextensionsV1.DeleteCustomResourceDefinitionAsync(definition.Metadata.Name);
         client.Dispose();
+    }
+
+    /// <summary>An empty namespace, for an operator that must not see the objects of other tests.</summary>
+    internal async Task<string> CreateNamespaceAsync()
+    {
+        var name = $"{Namespace}-{namespaces.Count}";
+        await Client.CoreV1.CreateNamespaceAsync(new V1Namespace { Metadata = new V1ObjectMeta { Name = name } });
+        namespaces.Add(name);
+        return name;
     }
 
     /// <summary>Makes a kind known until the tests are over. One that a run left behind that was killed is replaced,

@@ -22,7 +22,7 @@ sealed class InstalledPolicies(ControlPlane plane) : IAsyncDisposable
     public async Task InstallAsync(string values)
     {
         await plane.Client.CoreV1.CreateNamespaceAsync(new V1Namespace { Metadata = new() { Name = Namespace } });
-        var (code, output) = await KubernetesChartTests.HelmAsync(
+        var (code, output) = await Helm.RunAsync(
             "install",
             Namespace,
             Repository.At("charts", "store-operator"),
@@ -65,7 +65,7 @@ sealed class InstalledPolicies(ControlPlane plane) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         File.Delete(KubeConfig);
-        await KubernetesChartTests.HelmAsync("uninstall", Namespace, $"--namespace={Namespace}");
+        await Helm.RunAsync("uninstall", Namespace, $"--namespace={Namespace}");
         await plane.Client.CoreV1.DeleteNamespaceAsync(Namespace);
     }
 }

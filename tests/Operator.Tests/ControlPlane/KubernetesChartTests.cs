@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using k8s;
 using Operator.Core;
@@ -23,12 +22,12 @@ public sealed class KubernetesChartTests(ControlPlane plane)
             "--set",
             $"watchNamespaces={{{plane.Namespace}}},image.tag=nowhere,replicaCount=1",
         ];
-        var (code, said) = await HelmAsync(["install", "another-name", chart, .. values]);
+        var (code, said) = await Helm.RunAsync(["install", "another-name", chart, .. values]);
         Assert.True(code == 0, said);
         Assert.Contains("The CRDs are of another release", said, StringComparison.Ordinal);
-        (code, said) = await HelmAsync(["upgrade", "another-name", chart, .. values]);
+        (code, said) = await Helm.RunAsync(["upgrade", "another-name", chart, .. values]);
         Assert.True(code == 0, said);
-        (code, said) = await HelmAsync(["uninstall", "another-name", "--namespace", plane.Namespace]);
+        (code, said) = await Helm.RunAsync(["uninstall", "another-name", "--namespace", plane.Namespace]);
         Assert.True(code == 0, said);
         Assert.Null(
             (
@@ -58,20 +57,5 @@ public sealed class KubernetesChartTests(ControlPlane plane)
             );
         Assert.Equal(-1, read.GetProperty("status").GetProperty("observedGeneration").GetInt64());
         Assert.Null((await plane.ReadAsync("unseen")).Status!.ClusterToken);
-    }
-
-    internal static async Task<(int Code, string Said)> HelmAsync(params string[] arguments)
-    {
-        var helm = (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(Path.PathSeparator)
-            .Select(folder => Path.Combine(folder, "helm"))
-            .FirstOrDefault(File.Exists);
-        Assert.SkipUnless(helm is not null, "helm is missing: see https://helm.sh/docs/intro/install");
-        using var process = Process.Start(
-            new ProcessStartInfo(helm!, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
-        )!;
-        var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        return (process.ExitCode, await output + await error);
     }
 }

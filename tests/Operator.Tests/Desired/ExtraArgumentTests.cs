@@ -5,30 +5,12 @@ namespace Operator.Tests;
 
 public sealed class ExtraArgumentTests
 {
-    [Theory]
-    [InlineData("--max-concurrent-streams=100", null)]
-    [InlineData("--pre-vote", null)]
-    [InlineData("--data-dir=/elsewhere", "--data-dir, which the operator sets")]
-    [InlineData("--initial-cluster-state=new", "--initial-cluster-state, which the operator sets")]
-    [InlineData("--force-new-cluster", "--force-new-cluster, which the operator sets")]
-    [InlineData("--unsafe-no-fsync", "--unsafe-no-fsync, which the operator sets; leave it out")]
-    [InlineData("--quota-backend-bytes=1", "which the operator sets; use spec.server.quota instead")]
-    [InlineData("--peer-cert-file=a", "which the operator sets; use spec.tls.peer instead")]
-    [InlineData("max-concurrent-streams=100", "write flags such as")]
-    [InlineData("--a b", "write flags such as")]
-    public void Flags_are_passed_on_unless_the_operator_sets_them(string flag, string? words)
-    {
-        var refusal = ExtraArguments.Check([flag]);
-        if (words is null)
-            Assert.Null(refusal);
-        else
-            Assert.Contains(words, refusal, StringComparison.Ordinal);
-        if (words is null)
-            Assert.Contains(
-                flag,
-                ServerArguments.Of(new StoreClusterSpec { Server = new ServerSpec { ExtraArgs = [flag] } })
-            );
-    }
+    [Fact]
+    public void Flags_are_passed_to_the_store() =>
+        Assert.Contains(
+            "--pre-vote",
+            ServerArguments.Of(new StoreClusterSpec { Server = new ServerSpec { ExtraArgs = ["--pre-vote"] } })
+        );
 
     [Fact]
     public void Fields_that_are_named_instead_are_there() =>
@@ -47,6 +29,6 @@ public sealed class ExtraArgumentTests
             .Select(line => line[3..^1])
             .ToList();
         Assert.NotEmpty(flags);
-        Assert.All(flags, flag => Assert.True(ExtraArguments.IsTaken(flag), flag));
+        Assert.All(flags, flag => Assert.Matches(ExtraArguments.Matching(ExtraArguments.Taken.Keys), flag));
     }
 }

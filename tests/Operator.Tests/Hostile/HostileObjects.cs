@@ -2,8 +2,8 @@ using System.Text.Json.Nodes;
 
 namespace Operator.Tests;
 
-/// <summary>What a tenant may write into the parts of a StoreCluster that no schema checks, and past an API server
-/// without CEL; with the words that its status has to say.</summary>
+/// <summary>Specs that the operator cannot read, with a part of the message in their status. Admission rejects most of
+/// them; the operator must survive them even if the CRD is replaced.</summary>
 static class HostileObjects
 {
     public static readonly IReadOnlyList<(string Spec, string Words)> Specs =
@@ -68,13 +68,11 @@ static class HostileObjects
         ("""{"storage":{"size":"1e4000000"}}""", "spec.storage.size"),
         ("""{"storage":{"size":"99999999999E"}}""", "spec.storage.size"),
         ("""{"storage":{"size":1e400}}""", "spec.storage.size"),
-        ("""{"storage":null}""", "spec.storage is null"),
         ("""{"replicas":1e30}""", "spec.replicas is 1e30"),
         (
             """{"backup":{"target":{"volume":{"claimName":"c"}},"recoveryPointSeconds":9999999999}}""",
             "spec.backup.recoveryPointSeconds"
         ),
-        ("""{"tls":{"client":{"issuer":{"selfSigned":{"validityHours":999999999}}}}}""", "validityHours"),
         ("""{"resources":{"requests":{"cpu":"1e99"}}}""", "spec.resources.requests.cpu"),
         ("7", "spec is 7"),
     ];

@@ -49,7 +49,7 @@ public sealed class LargeListTests
     public void A_spec_that_was_never_valid_is_looked_at_every_ten_seconds()
     {
         using var simulation = new Simulation();
-        simulation.Apply(Scenario.Cluster, Scenario.Spec(4));
+        simulation.Apply(Scenario.Cluster, InvalidSpecs.Of(Scenario.Spec(3)));
         simulation.Run(TimeSpan.FromSeconds(10));
         int Lists() => simulation.Table.Reads.GetValueOrDefault("persistentvolumeclaims");
         var before = Lists();

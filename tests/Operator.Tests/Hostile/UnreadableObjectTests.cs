@@ -38,7 +38,7 @@ public sealed class UnreadableObjectTests
         using var simulation = new Simulation();
         simulation.Apply("orders", Scenario.Spec(1));
         simulation.RunUntilSettled("orders");
-        simulation.Apply("orders", HostileObjects.Spec("""{"storage":null}"""));
+        simulation.Apply("orders", HostileObjects.Spec("""{"storage":7}"""));
         simulation.Run(TimeSpan.FromSeconds(5));
         Assert.True(simulation.Has("orders-1"));
         Assert.Equal(
@@ -47,6 +47,16 @@ public sealed class UnreadableObjectTests
         );
         simulation.Apply("orders", Scenario.Spec(3));
         simulation.RunUntilSettled("orders");
+    }
+
+    [Fact]
+    public void An_object_that_server_side_apply_has_emptied_into_null_is_read_as_absent()
+    {
+        var spec = JsonSerializer.Deserialize<StoreClusterSpec>(
+            """{"storage":null,"resources":null,"services":{"client":null}}""",
+            GuardedJson.Options
+        );
+        Assert.Equal(new StoreClusterSpec(), spec);
     }
 
     [Theory]

@@ -29,63 +29,8 @@ public sealed class SafetyTests
                 .Step
         );
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(2)]
-    [InlineData(4)]
-    [InlineData(8)]
-    public void A_number_of_members_that_the_schema_refuses_is_refused_again(int replicas) =>
-        Halted("InvalidSpec", new World().Formed(3).Spec(spec => spec with { Replicas = replicas }));
-
-    [Theory]
-    [InlineData("much")]
-    [InlineData("1Gb")]
-    [InlineData("-1Gi")]
-    [InlineData("1.2.3Gi")]
-    [InlineData("0")]
-    public void A_size_that_is_none_is_refused(string size) =>
-        Halted(
-            "InvalidSpec",
-            new World().Spec(spec => spec with { Storage = spec.Storage with { Size = new Quantity(size) } })
-        );
-
-    [Theory]
-    [InlineData("a.b")]
-    [InlineData("orders-peers")]
-    [InlineData("1orders")]
-    [InlineData("a-name-that-is-longer-than-forty-characters")]
-    public void A_name_that_makes_bad_names_is_refused(string name) => Halted("InvalidSpec", new World().Named(name));
-
     [Fact]
-    public void Requests_above_limits_are_refused() =>
-        Halted(
-            "InvalidSpec",
-            new World().Spec(spec =>
-                spec with
-                {
-                    Resources = new ResourcesSpec
-                    {
-                        Requests = new Dictionary<string, Quantity> { ["memory"] = new("2Gi") },
-                        Limits = new Dictionary<string, Quantity> { ["memory"] = new("1Gi") },
-                    },
-                }
-            )
-        );
-
-    [Theory]
-    [InlineData("8Gi")]
-    [InlineData("500M")]
-    [InlineData("1e9")]
-    [InlineData("1073741824")]
-    [InlineData("1.5Gi")]
-    public void Sizes_as_Kubernetes_writes_them_are_accepted(string size) =>
-        Assert.Null(
-            SpecValidation.Check(
-                new World()
-                    .Spec(spec => spec with { Storage = spec.Storage with { Size = new Quantity(size) } })
-                    .Cluster()
-            )
-        );
+    public void An_invalid_spec_stops_all_changes() => Halted("InvalidSpec", new World().Spec(InvalidSpecs.Of));
 
     [Fact]
     public void Objects_of_an_earlier_cluster_of_this_name_have_to_go_first() =>

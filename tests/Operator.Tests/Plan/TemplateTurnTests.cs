@@ -330,7 +330,7 @@ public sealed class TemplateTurnTests
     [Fact]
     public void While_the_spec_is_invalid_nobody_is_of_another_template()
     {
-        var diagnosis = Diagnosis.Of(Serving(Old, Old, Old).Spec(spec => spec with { Replicas = 2 }).View());
+        var diagnosis = Diagnosis.Of(Serving(Old, Old, Old).Spec(InvalidSpecs.Of).View());
         Assert.All(diagnosis.Members, member => Assert.False(member.Outdated));
     }
 

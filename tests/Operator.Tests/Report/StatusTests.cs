@@ -330,12 +330,12 @@ public sealed class StatusTests
     [Fact]
     public void An_invalid_spec_is_said_with_its_field()
     {
-        var status = Report(new World().Formed(3).Spec(spec => spec with { Replicas = 4 }));
+        var status = Report(new World().Formed(3).Spec(InvalidSpecs.Of));
         Assert.Equal(
             ("True", "InvalidSpec", "Invalid"),
             (Of(status, "Stalled").Status, Of(status, "Ready").Reason, status.Phase)
         );
-        Assert.Contains("spec.replicas", Of(status, "Stalled").Message, StringComparison.Ordinal);
+        Assert.Contains("spec.update.windows[0]", Of(status, "Stalled").Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -91,7 +91,7 @@ public sealed class LostMemberTests
         simulation.Kubernetes.UseLocalVolumes();
         simulation.Apply(Orders, Scenario.Spec(3));
         RunUntilPlaced(simulation);
-        simulation.Table.Forbidden.Add("PUT storeclusters");
+        simulation.Table.Forbidden.Add("PATCH storeclusters");
         simulation.RunUntil(
             () => PodState.Says(simulation.Table.Get("pods", Simulation.Key("orders-1-0"))!, "Ready", true),
             TimeSpan.FromMinutes(1),

@@ -93,7 +93,8 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
                 ? Find(route)
                 : List(route, HttpUtility.ParseQueryString(request.RequestUri!.Query));
         var isTrial = request.RequestUri!.Query.Contains("dryRun=All", StringComparison.Ordinal);
-        var body = (JsonObject)JsonNode.Parse(request.Content!.ReadAsStringAsync().GetAwaiter().GetResult())!;
+        var content = JsonNode.Parse(request.Content!.ReadAsStringAsync().GetAwaiter().GetResult())!;
+        var body = content as JsonObject ?? FromJsonPatch(content.AsArray());
         var what =
             $"{request.Method}"
             + $" {route.Plural}/{route.Key.Name}{(route.Subresource is null ? "" : "/" + route.Subresource)}";
@@ -103,6 +104,7 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
             {
                 "POST" => Create(route, body),
                 "PUT" => Replace(route, body),
+                "PATCH" when content is JsonArray && route.Subresource == "status" => Replace(route, body),
                 "PATCH" when request.Content.Headers.ContentType!.MediaType == "application/apply-patch+yaml" => Apply(
                     route,
                     body
@@ -111,6 +113,20 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
                 "DELETE" => Delete(route, body),
                 _ => throw new Refusal(HttpStatusCode.MethodNotAllowed, "MethodNotAllowed", what),
             });
+    }
+
+    /// <summary>The fields that a JSON patch adds.</summary>
+    static JsonObject FromJsonPatch(JsonArray operations)
+    {
+        var added = new JsonObject();
+        foreach (var operation in operations)
+        {
+            var path = ((string)operation!["path"]!).Split('/')[1..];
+            var parent = path[..^1].Aggregate((JsonNode)added, (node, name) => node[name] ??= new JsonObject());
+            parent[path[^1]] = operation["value"]!.DeepClone();
+        }
+
+        return added;
     }
 
     JsonObject Find(Route route) =>
@@ -194,6 +210,8 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
             );
         if ((string?)body["metadata"]!["uid"] is { } uid && uid != (string)there["metadata"]!["uid"]!)
             throw new Refusal(HttpStatusCode.Conflict, "Conflict", "Precondition failed: UID");
+        if (route.Subresource == "status")
+            CrdAdmission.AssertStatusFits((string)there["kind"]!, body["status"]!);
         var next = (JsonObject)(route.Subresource == "status" ? there : body).DeepClone();
         next["status"] = (route.Subresource == "status" ? body : there)["status"]?.DeepClone();
         return table.Put(route.Plural, next);

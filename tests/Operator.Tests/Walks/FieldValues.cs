@@ -21,8 +21,6 @@ static class FieldValues
     /// <summary>Lists of words that no pattern describes, but the operator's rules.</summary>
     static readonly Dictionary<string, string> ListExamples = new(StringComparer.Ordinal)
     {
-        ["endpoints"] = """["https://etcd-0.etcd:2379"]""",
-        ["loadBalancerSourceRanges"] = """["10.0.0.0/8"]""",
         ["extraSANs"] = """["store.example","10.0.0.7"]""",
     };
 
@@ -41,15 +39,20 @@ static class FieldValues
         "sha256:" + new string('7', 64),
         "TEAM_NAME",
         "http://minio.example:9000",
+        "https://etcd-0.etcd:2379",
         "2026-11-27T20:34:00Z",
         "cafe",
+        "10.0.0.0/8",
+        "--max-concurrent-streams=100",
+        "0 2 * * *",
+        "Europe/Lisbon",
         "example.com/rack",
         "rack",
         "https://files.example/etcd.db",
         "https://files.example/old/etcd.db",
     ];
 
-    static readonly string[] Quantities = ["1Gi", "500m", "1", "9Gi", "1e3", "16Gi"];
+    static readonly string[] Quantities = ["1Gi", "500m", "200Mi", "9Gi", "1e3", "16Gi"];
 
     static readonly string[] Nonsense = ["", " ", "-", "no such thing", "\u00fc", "a/b/c/d e", "line\n"];
 
@@ -156,16 +159,24 @@ static class FieldValues
         if ((string?)schema["pattern"] is not { } pattern)
             return ["", "any text", "\u2603"];
         var longest = new string('a', (int?)schema["maxLength"] ?? 1);
-        return Names.Append(longest).Where(word => !StructuralSchema.Errors(schema, JsonValue.Create(word), "").Any());
+        return Names
+            .Append(longest)
+            .Where(word =>
+                !StructuralSchema.Errors(schema, JsonValue.Create(word), "").Any()
+                && !CelRules.Errors(schema, JsonValue.Create(word), old: null, "").Any()
+            );
     }
 
     static IEnumerable<JsonNode> Lists(string name, JsonObject schema)
     {
-        yield return new JsonArray();
+        if (!CelRules.Errors(schema, new JsonArray(), old: null, "").Any())
+            yield return new JsonArray();
         if (ListExamples.TryGetValue(name, out var example))
             yield return JsonNode.Parse(example)!;
         if (Item(schema, name) is { } item)
             yield return new JsonArray(item);
+        if (schema["items"]!["pattern"] is not null && Valid(name, (JsonObject)schema["items"]!) is [var first, _, ..])
+            yield return new JsonArray(first.DeepClone());
     }
 
     static JsonNode? Item(JsonObject schema, string name = "") =>

@@ -115,7 +115,7 @@ sealed class PeopleWalk : IWalk
                 Want(spec with { Paused = !spec.Paused });
                 break;
             case 7:
-                Want(spec with { Replicas = 4 });
+                Want(InvalidSpecs.Of(spec));
                 break;
             case 8:
                 Want(
@@ -260,7 +260,7 @@ sealed class PeopleWalk : IWalk
         if (silent is { } node)
             simulation.Kubernetes.ReviveNode(node);
         silent = null;
-        Want(spec with { Paused = false, Suspend = false, Replicas = spec.Replicas | 1 });
+        Want(spec with { Paused = false, Suspend = false, Update = spec.Update with { Windows = null } });
     }
 
     void Want(StoreClusterSpec wanted)
@@ -269,7 +269,7 @@ sealed class PeopleWalk : IWalk
         Tell(
             $"{spec.Replicas}"
                 + $" members{(spec.Paused ? ", paused" : "")}{(spec.Suspend ? ", suspended" : "")}"
-                + $"{(spec.Replicas % 2 == 0 ? ", which is a mistake" : "")}, image {spec.Image},"
+                + $"{(spec.Update.Windows is not null ? ", an invalid window" : "")}, image {spec.Image},"
                 + $" data {(spec.DeletesData ? "goes" : "stays")}"
         );
         simulation.Apply(Scenario.Cluster, spec);

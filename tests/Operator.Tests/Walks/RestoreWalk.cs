@@ -134,7 +134,6 @@ sealed class RestoreWalk : IWalk
                     }
                 );
                 break;
-            // Past an API server without CEL.
             case 12:
                 Want(
                     Cluster.Spec with
@@ -220,7 +219,7 @@ sealed class RestoreWalk : IWalk
         Note(restore.Metadata.Name);
     }
 
-    /// <summary>Past an API server without CEL: from here on it may ask for anything else.</summary>
+    /// <summary>Admission rejects this, but what was confirmed must hold even if it is bypassed.</summary>
     void Change(StoreRestore restore)
     {
         var changed = (JsonObject)

@@ -44,6 +44,19 @@ sealed record SpecField(IReadOnlyList<string> Path, JsonObject Schema)
         return changed;
     }
 
+    /// <summary>Like <see cref="Set"/>, but a new spec.backup gets the target and key that its CEL rules
+    /// demand.</summary>
+    public JsonObject SetAdmissibly(JsonObject spec, JsonNode? value)
+    {
+        if (Path[0] != "backup" || value is null || spec.ContainsKey("backup"))
+            return Set(spec, value);
+        var prepared = (JsonObject)spec.DeepClone();
+        prepared["backup"] = JsonNode.Parse("""{"target":{"s3":{"bucket":"backups"}},"unencrypted":true}""");
+        if (Path is [_, "target", not "s3", ..])
+            prepared["backup"]!["target"] = new JsonObject();
+        return Set(prepared, value);
+    }
+
     static IEnumerable<SpecField> Below(JsonObject schema, IReadOnlyList<string> path)
     {
         foreach (var (name, property) in StructuralSchema.Properties(schema))

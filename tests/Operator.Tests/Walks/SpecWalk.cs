@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using k8s;
 using k8s.Models;
 using Operator.Core;
 using Xunit;
@@ -24,7 +23,6 @@ sealed class SpecWalk : IWalk
     const int OverlapSeconds = 600;
 
     readonly Random chance;
-    readonly CrdAdmission admission;
     readonly Simulation simulation;
     readonly SpecChanges changes;
     readonly CertificateKeepers keepers;
@@ -40,8 +38,7 @@ sealed class SpecWalk : IWalk
     public SpecWalk(int seed)
     {
         chance = new Random(seed);
-        var (cel, lagging, operators) = (chance.Next(2) == 0, chance.Next(2) == 0, chance.Next(3) == 0 ? 2 : 1);
-        admission = new CrdAdmission(cel);
+        var (lagging, operators) = (chance.Next(2) == 0, chance.Next(3) == 0 ? 2 : 1);
         simulation = new Simulation(
             seed,
             lagging ? Watches.Lagging : Watches.Prompt,
@@ -52,7 +49,7 @@ sealed class SpecWalk : IWalk
         keepers = new CertificateKeepers(simulation, chance);
         Tell(
             $"seed {seed}: {operators} operator{(operators > 1 ? "s that both believe they lead" : "")},"
-                + $" {(lagging ? "lagging" : "prompt")} watches, an API server {(cel ? "with" : "without")} CEL"
+                + $" {(lagging ? "lagging" : "prompt")} watches"
         );
         Furnish(simulation);
         keepers.Arrive();
@@ -128,27 +125,17 @@ sealed class SpecWalk : IWalk
         if (this.spec is not null && chance.Next(12) == 0)
             Delete();
         var (what, spec) = Wish();
-        var filled = CrdAdmission.Filled(spec);
-        if (
-            admission.Refusal(Scenario.Cluster, filled, this.spec is null ? null : CrdAdmission.Filled(this.spec)) is
-            { } refusal
-        )
+        if (CrdAdmission.Refusal(spec, this.spec) is { } refusal)
         {
             Refused++;
-            Tell($"refused: {what}: {refusal}");
-            // What was stored before a limit existed is there all the same.
-            if (this.spec is null || chance.Next(2) == 0 || !IsReadable(filled))
-                return;
-            Tell("stored all the same");
-        }
-        else
-        {
-            Tell(what);
+            Tell($"rejected: {what}: {refusal}");
+            return;
         }
 
+        Tell(what);
         this.spec = spec;
         past.Add(spec);
-        simulation.Apply(Scenario.Cluster, filled);
+        simulation.Apply(Scenario.Cluster, CrdAdmission.Filled(spec));
     }
 
     (string What, JsonObject Spec) Wish()
@@ -185,19 +172,6 @@ sealed class SpecWalk : IWalk
         Tell("and its volumes");
         foreach (var claim in simulation.Table.List("persistentvolumeclaims"))
             simulation.Delete("persistentvolumeclaims", ObjectTable.KeyOf(claim).Name);
-    }
-
-    static bool IsReadable(JsonObject spec)
-    {
-        try
-        {
-            KubernetesJson.Deserialize<StoreClusterSpec>(spec.ToJsonString());
-            return true;
-        }
-        catch (System.Text.Json.JsonException)
-        {
-            return false;
-        }
     }
 
     /// <summary>In the middle of it: an operator dies, a pod is killed, something is deleted by hand, or the next wish

@@ -1,0 +1,7 @@
+namespace Operator.Core;
+
+/// <summary>A custom resource whose status subresource the operator writes.</summary>
+public interface IHasStatus
+{
+    object? Status { get; }
+}

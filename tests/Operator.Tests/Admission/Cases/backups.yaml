@@ -1,0 +1,153 @@
+# See sizes.yaml for the format.
+
+# Targets.
+- spec: {backup: {target: {s3: {bucket: backups, prefix: etcd/}}, unencrypted: true}}
+- spec: {backup: {target: {s3: {bucket: backups, prefix: /etcd, endpoint: 'https://minio.example:9000/'}}, unencrypted: true}}
+- spec: {backup: {target: {s3: {bucket: backups, prefix: '', endpoint: '', region: ''}}, unencrypted: true}}
+- spec: {backup: {target: {s3: {bucket: backups, endpoint: 'http://[fd00::1]:9000', region: GRA}}, unencrypted: true}}
+- spec: {backup: {target: {s3: {bucket: backups, prefix: a/../b}}, unencrypted: true}}
+  rejected: 'write it like backups/payments'
+- spec: {backup: {target: {s3: {bucket: backups, endpoint: minio}}, unencrypted: true}}
+  rejected: 'write it like https://'
+- spec: {backup: {target: {s3: {bucket: backups, serverSideEncryption: {algorithm: AES256, kmsKeyID: a}}}, unencrypted: true}}
+  rejected: 'goes with algorithm'
+- spec: {backup: {target: {}, unencrypted: true}}
+  rejected: 'one of s3, azure and volume'
+- spec: {backup: {target: {s3: {bucket: backups}, volume: {claimName: backups}}, unencrypted: true}}
+  rejected: 'one of s3, azure and volume'
+
+# Encryption and intervals.
+- spec: {backup: {target: {s3: {bucket: backups}}}}
+  rejected: 'set unencrypted: true'
+- spec: {backup: {target: {s3: {bucket: backups}}, unencrypted: false}}
+  rejected: 'set unencrypted: true'
+- spec: {backup: {target: {s3: {bucket: backups}}, encryptionKeySecretRef: {name: key}}}
+- spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, deltaIntervalSeconds: 180}}
+  rejected: 'at least twice'
+- spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, fullIntervalSeconds: 60, deltaIntervalSeconds: 120}}
+  rejected: 'more than deltaIntervalSeconds'
+
+# Bootstrap.
+- spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}, time: '2026-11-27T20:34:00Z'}}}
+- spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}, time: '2026-02-31T20:34:00Z'}}}
+  rejected: 'valid date and time'
+- spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}, time: yesterday}}}
+  rejected: 'write it like 2026'
+- spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}, revision: 7, time: '2026-11-27T20:34:00Z'}}}
+  rejected: 'give one of them'
+- spec: {bootstrap: {restore: {revision: 7}}}
+  rejected: 'one of backupRef, from and snapshot'
+- spec: {bootstrap: {restore: {backupRef: {name: nightly}, from: {volume: {claimName: backups}}}}}
+  rejected: 'one of backupRef, from and snapshot'
+- spec: {bootstrap: {restore: {backupRef: {name: nightly}, clusterID: cafe}}}
+  rejected: 'has its clusterID from there'
+- spec: {bootstrap: {restore: {snapshot: {url: 'https://files.example/a.db'}, revision: 7}}}
+  rejected: 'leave out clusterID'
+- spec: {bootstrap: {restore: {snapshot: {path: a.db}}}}
+  rejected: 'one of url and from'
+- spec: {bootstrap: {etcd: {endpoints: ['https://etcd-0.etcd:2379/']}}}
+- spec: {bootstrap: {etcd: {endpoints: []}}}
+  rejected: 'at least one client URL'
+- spec: {bootstrap: {etcd: {endpoints: ['etcd:2379']}}}
+  rejected: 'write it like https://'
+- spec: {bootstrap: {etcd: {endpoints: ['http://a:2379,http://b:2379']}}}
+  rejected: 'write it like https://'
+- spec: {bootstrap: {etcd: {endpoints: ['http://a']}, restore: {backupRef: {name: a}}}}
+  rejected: 'one of restore and etcd'
+
+# Credentials and addresses of the source can change, but not the source.
+- old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
+  spec: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: other}}}}}}
+- old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
+  spec: {bootstrap: {restore: {from: {s3: {bucket: backups, endpoint: 'https://minio.example'}}}}}
+- old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
+  spec: {bootstrap: {restore: {from: {s3: {bucket: others}}}}}
+  rejected: 'bootstrap.restore cannot be changed'
+- old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
+  spec: {bootstrap: {restore: {from: {s3: {bucket: backups, prefix: orders}}}}}
+  rejected: 'bootstrap.restore cannot be changed'
+- old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
+  spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}}}}
+  rejected: 'bootstrap.restore cannot be changed'
+- old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
+  spec: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}, time: '2026-11-27T20:34:00Z'}}}
+  rejected: 'bootstrap.restore cannot be changed'
+- old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
+  spec: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}, clusterID: cafe}}}
+  rejected: 'bootstrap.restore cannot be changed'
+- old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
+  spec: {bootstrap: {restore: {backupRef: {name: monday}}}}
+  rejected: 'bootstrap.restore cannot be changed'
+
+# StoreBackup and StoreBackupSchedule.
+- kind: StoreBackup
+  spec: {clusterRef: {name: orders}}
+- kind: StoreBackup
+  spec: {clusterRef: {name: Orders}}
+  rejected: 'spec.clusterRef.name'
+- kind: StoreBackup
+  old: {clusterRef: {name: orders}}
+  spec: {clusterRef: {name: other}}
+  rejected: 'cannot be changed'
+- kind: StoreBackupSchedule
+  spec: {clusterRef: {name: orders}, schedule: '0 2 * * *'}
+- kind: StoreBackupSchedule
+  spec: {clusterRef: {name: orders}, schedule: 'every night'}
+  rejected: 'five fields'
+- kind: StoreBackupSchedule
+  spec: {clusterRef: {name: orders}, schedule: '@daily', timeZone: Lisbon}
+  rejected: 'IANA time zone'
+
+# StoreRestore.
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}}
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, time: '2026-11-27T20:34:00Z', confirm: orders@epoch=12}
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, from: {s3: {bucket: backups}}, clusterID: cafe, encryptionKeySecretRef: {name: key}}
+- kind: StoreRestore
+  spec: {}
+  rejected: 'clusterRef'
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, confirm: 'yes'}
+  rejected: 'spec.confirm'
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, time: '2026-13-01T00:00:00Z'}
+  rejected: 'valid date and time'
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, revision: 0}
+  rejected: 'spec.revision'
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, revision: 9, time: '2026-11-27T20:34:00Z'}
+  rejected: 'give one of them'
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, backupRef: {name: monday}, from: {volume: {claimName: backups}}}
+  rejected: 'not from both'
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, backupRef: {name: monday}, clusterID: cafe}
+  rejected: 'leave it out'
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, member: Best, revision: 9}
+  rejected: 'a member''s disk'
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, from: {}}
+  rejected: 'one of s3, azure and volume'
+- kind: StoreRestore
+  old: {clusterRef: {name: orders}}
+  spec: {clusterRef: {name: orders}, confirm: orders@epoch=1}
+- kind: StoreRestore
+  old: {clusterRef: {name: orders}}
+  spec: {clusterRef: {name: orders}, time: '2026-11-27T20:34:00Z'}
+  rejected: 'cannot be changed but for confirm'
+- kind: StoreRestore
+  old: {clusterRef: {name: orders}}
+  spec: {clusterRef: {name: orders}, safetyBackup: None}
+  rejected: 'cannot be changed but for confirm'
+- kind: StoreRestore
+  old: {clusterRef: {name: orders}}
+  spec: {clusterRef: {name: orders}, backupRef: {name: monday}}
+  rejected: 'cannot be changed but for confirm'
+- kind: StoreRestore
+  old: {clusterRef: {name: orders}}
+  spec: {clusterRef: {name: orders}, from: {volume: {claimName: backups}}}
+  rejected: 'cannot be changed but for confirm'

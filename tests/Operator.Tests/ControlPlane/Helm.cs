@@ -1,0 +1,22 @@
+using System.Diagnostics;
+using Xunit;
+
+namespace Operator.Tests;
+
+static class Helm
+{
+    public static async Task<(int Code, string Output)> RunAsync(params string[] arguments)
+    {
+        var helm = (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(Path.PathSeparator)
+            .Select(folder => Path.Combine(folder, "helm"))
+            .FirstOrDefault(File.Exists);
+        Assert.SkipUnless(helm is not null, "helm is missing: see https://helm.sh/docs/intro/install");
+        using var process = Process.Start(
+            new ProcessStartInfo(helm!, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
+        )!;
+        var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
+        return (process.ExitCode, await output + await error);
+    }
+}

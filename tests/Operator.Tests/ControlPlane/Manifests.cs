@@ -1,0 +1,131 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>Sends custom resources to the API server as plain JSON, as kubectl and Helm do.</summary>
+sealed class Manifests(ControlPlane plane, string @namespace)
+{
+    /// <summary>The field manager of <see cref="ApplyAsync"/>.</summary>
+    public const string User = "user";
+
+    static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public static JsonObject Of(string kind, string name, JsonNode spec) =>
+        new()
+        {
+            ["apiVersion"] = StoreCluster.ApiVersionText,
+            ["kind"] = kind,
+            ["metadata"] = new JsonObject { ["name"] = name },
+            ["spec"] = spec.DeepClone(),
+        };
+
+    /// <summary>Server-side apply without force, so that a conflict with the operator fails the test.</summary>
+    /// <returns>Null if the manifest is accepted; otherwise the validation error.</returns>
+    public async Task<string?> ApplyAsync(JsonObject manifest, bool dryRun = false)
+    {
+        var query = $"?fieldManager={User}&fieldValidation=Strict{(dryRun ? "&dryRun=All" : "")}";
+        var (code, response) = await SendAsync(HttpMethod.Patch, manifest, query, manifest, "apply-patch+yaml");
+        if (code is HttpStatusCode.OK or HttpStatusCode.Created)
+            return null;
+        Assert.True(IsInvalid(code, response), $"{code}: {response["message"]}\n{manifest.ToJsonString()}");
+        return (string)response["message"]!;
+    }
+
+    public async Task<JsonObject> GetAsync(JsonObject manifest) =>
+        Succeeded(await SendAsync(HttpMethod.Get, manifest, ""));
+
+    public async Task DeleteAsync(JsonObject manifest) => Succeeded(await SendAsync(HttpMethod.Delete, manifest, ""));
+
+    public async Task PatchStatusAsync(JsonObject manifest, JsonNode status)
+    {
+        var patch = new JsonObject { ["status"] = status.DeepClone() };
+        Succeeded(await SendAsync(HttpMethod.Patch, manifest, "/status?fieldManager=other", patch, "merge-patch+json"));
+    }
+
+    /// <summary>The stored object, once the operator has written a status for its current generation.</summary>
+    public async Task<JsonObject> ReconciledAsync(JsonObject manifest, OperatorProcess process)
+    {
+        JsonObject stored = [];
+        await ControlPlane.UntilAsync(
+            "the operator writes the status",
+            async () => IsReconciled(stored = await GetAsync(manifest)) ? null : $"{stored}\n{process.Log}",
+            seconds: 60
+        );
+        return stored;
+    }
+
+    /// <summary>Asserts that the stored spec of a StoreCluster is the manifest plus defaults.</summary>
+    public static void AssertStoredSpec(JsonObject manifest, JsonObject stored)
+    {
+        var (expected, actual) = (CrdAdmission.Filled(manifest["spec"]!.AsObject()), stored["spec"]!);
+        Assert.True(
+            JsonNode.DeepEquals(WithoutEmpty(expected), WithoutEmpty(actual)),
+            $"expected {expected.ToJsonString()}\nstored {actual.ToJsonString()}"
+        );
+    }
+
+    /// <summary>Asserts that every field manager except the user owns nothing but status fields.</summary>
+    public static void AssertOnlyUserOwnsSpec(JsonObject stored, string user = User)
+    {
+        var others = stored["metadata"]!["managedFields"]!.AsArray().Where(entry => (string?)entry!["manager"] != user);
+        Assert.NotEmpty(others);
+        Assert.All(others, entry =>
+        {
+            Assert.Equal("status", (string?)entry!["subresource"]);
+            Assert.Equal(["f:status"], entry["fieldsV1"]!.AsObject().Select(field => field.Key));
+        });
+    }
+
+    /// <summary>Server-side apply stores an object or list that it has emptied as null, or omits it.</summary>
+    static JsonNode? WithoutEmpty(JsonNode? node) =>
+        node switch
+        {
+            JsonObject fields => fields
+                .Select(field => KeyValuePair.Create(field.Key, WithoutEmpty(field.Value)))
+                .Where(field => field.Value is not null)
+                .ToList()
+                is { Count: > 0 } kept
+                ? new JsonObject(kept)
+                : null,
+            JsonArray items => items.Count > 0 ? new JsonArray([.. items.Select(WithoutEmpty)]) : null,
+            _ => node?.DeepClone(),
+        };
+
+    /// <summary>A violation of the list types in the schema is reported as an internal error.</summary>
+    static bool IsInvalid(HttpStatusCode code, JsonObject response) =>
+        code == HttpStatusCode.UnprocessableEntity
+        || ((string)response["message"]!).StartsWith("failed to create typed patch object", StringComparison.Ordinal);
+
+    static bool IsReconciled(JsonObject stored) =>
+        stored["status"]?["observedGeneration"] is { } observed
+            ? (long)observed == (long)stored["metadata"]!["generation"]!
+            : stored["status"]?["phase"] is not null;
+
+    static JsonObject Succeeded((HttpStatusCode Code, JsonObject Body) response)
+    {
+        Assert.True(response.Code == HttpStatusCode.OK, response.Body.ToJsonString());
+        return response.Body;
+    }
+
+    async Task<(HttpStatusCode Code, JsonObject Body)> SendAsync(
+        HttpMethod method,
+        JsonObject manifest,
+        string suffix,
+        JsonNode? body = null,
+        string? type = null
+    )
+    {
+        var plural = ((string)manifest["kind"]!).ToLowerInvariant() + "s";
+        var path = $"apis/{manifest["apiVersion"]}/namespaces/{@namespace}/{plural}/{manifest["metadata"]!["name"]}";
+        using var request = new HttpRequestMessage(method, new Uri(plane.Client.BaseUri, path + suffix));
+        if (body is not null)
+            request.Content = new StringContent(body.ToJsonString(), null, $"application/{type}");
+        if (plane.Client.Credentials is { } credentials)
+            await credentials.ProcessHttpRequestAsync(request, Stop);
+        using var response = await plane.Client.HttpClient.SendAsync(request, Stop);
+        return (response.StatusCode, JsonNode.Parse(await response.Content.ReadAsStringAsync(Stop))!.AsObject());
+    }
+}

@@ -1,0 +1,13 @@
+using Operator.Core;
+
+namespace Operator.Tests;
+
+static class InvalidSpecs
+{
+    /// <summary>The spec with an error that passes admission: an update window on February 30.</summary>
+    public static StoreClusterSpec Of(StoreClusterSpec spec) =>
+        spec with
+        {
+            Update = spec.Update with { Windows = [new() { Schedule = "0 0 30 2 *", DurationSeconds = 3600 }] },
+        };
+}
