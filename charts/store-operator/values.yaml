@@ -47,7 +47,8 @@ rbac:
   create: true
   # Let the built-in view, edit and admin roles include StoreClusters.
   aggregateClusterRoles: true
-  # Namespaces in which the operator may read and make Secrets, for StoreClusters with spec.auth or spec.tls. Not needed for those in watchNamespaces.
+  # Restricts the operator's access to Secrets to these namespaces. StoreClusters work only there, because each needs certificates.
+  # If empty, it has access wherever it may write. Ignored with watchNamespaces.
   secretNamespaces: []
   # Let the operator make Certificates of cert-manager, for StoreClusters with spec.tls and issuer.certManager.
   certManager: false

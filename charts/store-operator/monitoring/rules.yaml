@@ -43,7 +43,7 @@ groups:
           severity: warning
         annotations:
           summary: Certificate {{ $labels.namespace }}/{{ $labels.name }} of StoreCluster {{ $labels.cluster }} should have been renewed {{ $value | humanizeDuration }} ago.
-          description: It has lived two thirds of its life. The condition CertificatesReady and status.blocked say what is in the way; while spec.paused is set nothing is renewed.
+          description: Two thirds of its lifetime have passed. The condition CertificatesReady and status.blocked report what prevents the renewal.
       - alert: StoreCertificateExpires
         expr: min by (namespace, cluster, name) (storeoperator_certificate_expiry_timestamp_seconds - storeoperator_certificate_renewal_timestamp_seconds) / 2 > max by (namespace, cluster, name) (storeoperator_certificate_expiry_timestamp_seconds) - time()
         for: 5m
@@ -52,6 +52,22 @@ groups:
         annotations:
           summary: Certificate {{ $labels.namespace }}/{{ $labels.name }} of StoreCluster {{ $labels.cluster }} has less than a sixth of its life left.
           description: When it expires, connections fail. The condition CertificatesReady and status.blocked say what is in the way of a new one.
+      - alert: StoreCARotationPending
+        expr: min by (namespace, cluster) (storeoperator_certificate_ca_overlap_end_timestamp_seconds) - time() > 7 * 86400
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The client CA of StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} is being rotated. Clients that know only the old CA stop working in {{ $value | humanizeDuration }}.
+          description: Restart all clients with the current client Secret, then confirm the rotation. The condition CertificatesReady has the command.
+      - alert: StoreCAOverlapEnding
+        expr: min by (namespace, cluster) (storeoperator_certificate_ca_overlap_end_timestamp_seconds) - time() <= 7 * 86400
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: Clients of StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} that know only the old CA stop working in {{ $value | humanizeDuration }}.
+          description: Restart all clients with the current client Secret, then confirm the rotation. To gain time, raise spec.tls.caOverlapSeconds.
       - alert: StoreOperatorDown
         # Other operators export that metric, too.
         expr: absent(leader_election_master_status == 1 and on (job, instance) storeoperator_build_info)

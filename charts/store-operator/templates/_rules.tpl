@@ -99,7 +99,7 @@
   verbs: [create]
 {{- end -}}
 
-{{/* For clusters with spec.auth (root's password is read by the Secret's name, and the operator keeps its own) and spec.tls (certificates). Never bound to all namespaces. */}}
+{{/* For the certificates of every cluster, and for the passwords of spec.auth. */}}
 {{- define "store-operator.secretRules" -}}
 - apiGroups: [""]
   resources: [secrets]

@@ -45,6 +45,9 @@ rules:
   {{- include "store-operator.nodeRules" . | nindent 2 }}
   {{- if not (.Values.rbac).writeNamespaces }}
   {{- include "store-operator.writeRules" . | nindent 2 }}
+  {{- if not (.Values.rbac).secretNamespaces }}
+  {{- include "store-operator.secretRules" . | nindent 2 }}
+  {{- end }}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -72,6 +75,9 @@ metadata:
     {{- include "store-operator.labels" . | nindent 4 }}
 rules:
   {{- include "store-operator.writeRules" . | nindent 2 }}
+  {{- if not (.Values.rbac).secretNamespaces }}
+  {{- include "store-operator.secretRules" . | nindent 2 }}
+  {{- end }}
 {{- range $namespace := (.Values.rbac).writeNamespaces }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -92,7 +98,7 @@ subjects:
 {{- end }}
 {{- end }}
 ---
-# Bound in single namespaces only: by the RoleBindings below, or by those who own a namespace.
+# For rbac.secretNamespaces. It is bound per namespace: by the RoleBindings below, or by a namespace's administrator.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -7,15 +7,57 @@ using Operator.Core;
 namespace Operator.Controller;
 
 /// <summary>Reads the Secrets of a cluster's certificates, and cert-manager's Certificates where it signs.</summary>
-/// <remarks>Anew in each pass and not by a watch: the operator has no right to the Secrets of a whole Kubernetes, only
-/// to those of namespaces that it was given. One that has not changed stays the same object, so that what was read off
-/// it need not be read again.</remarks>
+/// <remarks>They are listed rather than watched, because a restricted installation can read Secrets only in some
+/// namespaces. An unchanged Secret stays the same object, so that its certificates are parsed once.</remarks>
 sealed class CertificateSecrets(KubeApi api)
 {
+    /// <summary>How long an idle cluster goes without a list. The API server reads all Secrets of the namespace for
+    /// each, which is too expensive for every reconcile of every cluster.</summary>
+    static readonly TimeSpan IdleInterval = TimeSpan.FromMinutes(1);
+
     readonly ConcurrentDictionary<ObjectKey, IReadOnlyList<V1Secret>> last = new();
+
+    /// <summary>The StoreCluster's resource version at the last list, as long as every reconcile since was idle.</summary>
+    readonly ConcurrentDictionary<ObjectKey, (string Version, DateTime ListedAt)> current = new();
 
     /// <summary>The view with what was read, or with why it could not be.</summary>
     public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
+    {
+        var key = new ObjectKey(view.Namespace, view.Name);
+        var version = view.Cluster.Metadata.ResourceVersion;
+        if (
+            !current.TryGetValue(key, out var listed)
+            || listed.Version != version
+            || view.ObservedAt - listed.ListedAt >= IdleInterval
+        )
+        {
+            current.TryRemove(key, out _);
+            view = await ListAsync(view, cancellation);
+            // Other issuers' Secrets change without the operator, and it may be waiting for that.
+            if (
+                view is { SecretsRefused: null, Given.Count: 0 }
+                && TlsSides.All.All(side => view.Spec.Issuer(side).IsSelfSigned)
+            )
+                current[key] = (version, view.ObservedAt);
+            return view;
+        }
+
+        return view with
+        {
+            Secrets = last[key],
+        };
+    }
+
+    /// <summary>The next reconcile lists the Secrets again.</summary>
+    public void Invalidate(ObjectKey key) => current.TryRemove(key, out _);
+
+    public void Forget(ObjectKey key)
+    {
+        Invalidate(key);
+        last.TryRemove(key, out _);
+    }
+
+    async Task<ClusterView> ListAsync(ClusterView view, CancellationToken cancellation)
     {
         var answer = await api.ListAsync<V1Secret>(
             view.Namespace,
@@ -60,14 +102,12 @@ sealed class CertificateSecrets(KubeApi api)
             SecretsRefused = error switch
             {
                 { Status: HttpStatusCode.Forbidden } =>
-                    $"{error}; where the operator watches all namespaces, its chart's value"
-                        + " rbac.secretNamespaces has to name this one",
+                    $"the operator has no permission for Secrets in namespace {view.Namespace}; add the namespace to"
+                        + $" the chart's value rbac.secretNamespaces ({error})",
                 { Reason: "Unreadable" or "TooLarge" } => error.Message,
                 _ => throw new HttpRequestException($"{error}"),
             },
         };
-
-    public void Forget(ObjectKey key) => last.TryRemove(key, out _);
 
     async Task<ClusterView> AddManagedAsync(ClusterView view, CancellationToken cancellation)
     {

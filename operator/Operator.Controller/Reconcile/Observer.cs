@@ -197,6 +197,9 @@ sealed class Observer(
         return unlabelled;
     }
 
+    /// <summary>The cluster is not idle: the next reconcile must not reuse what this one observed.</summary>
+    public void Invalidate(ObjectKey key) => secrets.Invalidate(key);
+
     public void Forget(ObjectKey key)
     {
         secrets.Forget(key);

@@ -55,6 +55,8 @@ sealed class StoreClusterController(
         };
         var diagnosis = Diagnosis.Of(view);
         var plan = Planner.Decide(diagnosis);
+        if (plan is not { Step: null, Blocked.Count: 0 })
+            observer.Invalidate(key);
         var step = plan.Step is Step.MintToken mint
             ? new Step.LatchToken(mint.Recovered ?? NewToken(), mint)
             : plan.Step;
@@ -214,7 +216,14 @@ sealed class StoreClusterController(
 
     /// <summary>Its answer is in the caches at once, so it is not wanted again unless somebody undoes it.</summary>
     static bool IsPatch(Step step) =>
-        step is Step.Apply or Step.Inherit or Step.MarkClaim or Step.OwnClaim or Step.ResizeClaim or Step.ModifyClaim;
+        step
+            is Step.Apply
+                or Step.Inherit
+                or Step.MarkClaim
+                or Step.OwnClaim
+                or Step.OwnSecret
+                or Step.ResizeClaim
+                or Step.ModifyClaim;
 
     /// <summary>For the log: objects by their name.</summary>
     static string Words(Step step) =>

@@ -16,7 +16,7 @@ static class CertificateRules
     {
         var view = diagnosis.View;
         if (view.SecretsRefused is { } unread)
-            return new Decision.Halt(Reason.SecretsUnreadable, $"the certificates cannot be read: {unread}");
+            return new Decision.Halt(Reason.SecretsUnreadable, $"cannot read the certificates: {unread}");
         Decision waiting = Decision.NothingToDo;
         Decision.Act? refused = null;
         foreach (var side in TlsSides.All)

@@ -1,3 +1,5 @@
+using k8s.Models;
+
 namespace Operator.Core;
 
 /// <summary>The phase of a client CA rotation in which clients can use either CA.</summary>
@@ -12,11 +14,10 @@ static class ClientOverlap
     public static bool IsOver(ClusterView view, RotationStatus rotation, Authority authority)
     {
         var applications = view.Secret(CertificateNames.Applications(view.Name));
-        if (applications is not null && view.ObservedAt - CertificateSecret.ChangedAt(applications) < Delivery)
-            return view.ObservedAt >= Deadline(view, authority);
-        return view.ObservedAt >= End(view, authority)
-            || view.Cluster.Metadata.Annotations?.Contains(new(Annotations.ConfirmCARotation, rotation.Replaces))
-                == true
+        var isDelivered =
+            applications is null || !(view.ObservedAt - CertificateSecret.ChangedAt(applications) < Delivery);
+        return view.ObservedAt >= (isDelivered ? End(view, authority) : Deadline(view, authority))
+            || view.Cluster.GetAnnotation(Annotations.ConfirmCARotation) == rotation.Replaces
             || ClientModes.Running(view).Append(view.Spec.Tls.Client.Mode).All(mode => mode == ClientTlsSpec.Plaintext);
     }
 

@@ -26,8 +26,25 @@ public sealed class ChartTests
         Assert.Contains("--default-image=localhost/store:dev", container.Args);
     }
 
+    [Theory]
+    [InlineData("rbac.create=true", "store-operator")]
+    [InlineData("rbac.writeNamespaces={a}", "store-operator-write")]
+    public async Task By_default_Secrets_are_granted_wherever_the_operator_may_write(string values, string role)
+    {
+        var objects = await RenderAsync("--set", values);
+        var bound = objects
+            .OfType<V1ClusterRoleBinding>()
+            .Select(binding => binding.RoleRef.Name)
+            .Concat(objects.OfType<V1RoleBinding>().Select(binding => binding.RoleRef.Name));
+        var granting = objects
+            .OfType<V1ClusterRole>()
+            .Where(one => one.Rules.Any(rule => rule.Resources.Contains("secrets")))
+            .Select(one => one.Metadata.Name);
+        Assert.EndsWith(role, Assert.Single(bound.Intersect(granting)), StringComparison.Ordinal);
+    }
+
     [Fact]
-    public async Task Nobody_is_granted_ConfigMaps_and_Secrets_only_in_single_namespaces()
+    public async Task A_restricted_installation_has_Secrets_only_in_the_listed_namespaces_and_no_ConfigMaps()
     {
         var objects = await RenderAsync("--set", "rbac.secretNamespaces={a,b}");
         var clusterRoles = objects.OfType<V1ClusterRole>().ToList();

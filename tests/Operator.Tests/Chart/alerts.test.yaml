@@ -126,7 +126,7 @@ tests:
           - exp_labels: { severity: warning, namespace: shop, cluster: orders, name: orders-1-server-tls }
             exp_annotations:
               summary: Certificate shop/orders-1-server-tls of StoreCluster orders should have been renewed 2h 0m 0s ago.
-              description: It has lived two thirds of its life. The condition CertificatesReady and status.blocked say what is in the way; while spec.paused is set nothing is renewed.
+              description: Two thirds of its lifetime have passed. The condition CertificatesReady and status.blocked report what prevents the renewal.
       - alertname: StoreCertificateExpires
         eval_time: 27h
         exp_alerts:
@@ -134,6 +134,30 @@ tests:
             exp_annotations:
               summary: Certificate shop/orders-1-server-tls of StoreCluster orders has less than a sixth of its life left.
               description: When it expires, connections fail. The condition CertificatesReady and status.blocked say what is in the way of a new one.
+  - name: an unconfirmed CA rotation warns, is critical in its last week, and resolves when it is confirmed
+    interval: 4m
+    input_series:
+      - series: storeoperator_certificate_ca_overlap_end_timestamp_seconds{namespace="shop",cluster="orders",pod="operator-1"}
+        values: 615600x75
+    alert_rule_test:
+      - { alertname: StoreCARotationPending, eval_time: 30m, exp_alerts: [] }
+      - { alertname: StoreCAOverlapEnding, eval_time: 2h, exp_alerts: [] }
+      - alertname: StoreCARotationPending
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: shop, cluster: orders }
+            exp_annotations:
+              summary: The client CA of StoreCluster shop/orders is being rotated. Clients that know only the old CA stop working in 7d 1h 0m 0s.
+              description: Restart all clients with the current client Secret, then confirm the rotation. The condition CertificatesReady has the command.
+      - { alertname: StoreCARotationPending, eval_time: 4h, exp_alerts: [] }
+      - alertname: StoreCAOverlapEnding
+        eval_time: 4h
+        exp_alerts:
+          - exp_labels: { severity: critical, namespace: shop, cluster: orders }
+            exp_annotations:
+              summary: Clients of StoreCluster shop/orders that know only the old CA stop working in 6d 23h 0m 0s.
+              description: Restart all clients with the current client Secret, then confirm the rotation. To gain time, raise spec.tls.caOverlapSeconds.
+      - { alertname: StoreCAOverlapEnding, eval_time: 6h, exp_alerts: [] }
   - name: a store that is nearly full
     interval: 1m
     input_series:

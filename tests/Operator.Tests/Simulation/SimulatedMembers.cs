@@ -12,10 +12,11 @@ namespace Operator.Tests;
 
 /// <summary>The members' gRPC, as bytes on no wire: the operator's real client speaks to the
 /// <see cref="SimulatedStore"/> through it.</summary>
+/// <param name="tls">Null if a real handshake has taken place.</param>
 /// <param name="shown">Is told the certificates that a member shows.</param>
 sealed class SimulatedMembers(
     SimulatedStore store,
-    SimulatedTls tls,
+    SimulatedTls? tls,
     WriteLog writes,
     MemberEndpoint endpoint,
     Action<string>? shown
@@ -37,7 +38,7 @@ sealed class SimulatedMembers(
             throw new HttpRequestException($"connection refused: {endpoint.Ip}");
         if (endpoint.Port == Ports.Agent)
             return store.Backups.Answer(process, request, writes, inClear: true);
-        if (tls.Handshake(process, endpoint, shown) is { } refusal)
+        if (tls?.Handshake(process, endpoint, shown) is { } refusal)
             throw new HttpRequestException($"TLS: {refusal}");
         if (endpoint.Port == Ports.AgentControl)
             return store.Backups.Answer(process, request, writes, inClear: false);

@@ -1,12 +1,16 @@
 using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 using Operator.Controller;
 using Operator.Core;
+using Store.Trust;
 
 namespace Operator.Tests;
 
@@ -40,8 +44,10 @@ sealed class SimulatedServer : IAsyncDisposable
             kestrel.Listen(IPAddress.Loopback, 0);
             for (var number = 1; number <= addresses; number++)
                 kestrel.Listen(IPAddress.Parse(simulation.Kubernetes.AddressOf(number)), Ports.Client, listen =>
-                    listen.Protocols = HttpProtocols.Http2
-                );
+                {
+                    listen.Protocols = HttpProtocols.Http2;
+                    listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = HandshakeAsync });
+                });
         });
         app = builder.Build();
         app.Run(context =>
@@ -117,6 +123,25 @@ sealed class SimulatedServer : IAsyncDisposable
         await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted);
     }
 
+    ValueTask<SslServerAuthenticationOptions> HandshakeAsync(TlsHandshakeCallbackContext context)
+    {
+        var address = ((IPEndPoint)context.Connection.LocalEndPoint!).Address.ToString();
+        var files = Look(world => world.Store.At(address)?.Certificates)
+            ?? throw new IOException($"no member runs at {address}");
+        string File(string entry) => files.File(SimulatedTls.Client, entry)!;
+        var trusted = new X509Certificate2Collection();
+        trusted.ImportFromPem(File("ca.crt"));
+        var certificate = X509Certificate2.CreateFromPem(File("tls.crt"), File("tls.key"));
+        return new(
+            new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = SslStreamCertificateContext.Create(certificate, trusted, offline: true),
+                ClientCertificateRequired = true,
+                CertificateChainPolicy = TrustedChain.Policy(trusted, TrustedChain.ForClients),
+            }
+        );
+    }
+
     async Task AskMemberAsync(HttpContext context)
     {
         var address = context.Connection.LocalIpAddress!.ToString();
@@ -130,7 +155,7 @@ sealed class SimulatedServer : IAsyncDisposable
         using var member = new HttpMessageInvoker(
             new SimulatedMembers(
                 simulation.Store,
-                simulation.Tls,
+                tls: null,
                 simulation.Writes,
                 new MemberEndpoint(address, Ports.Client, address, Tls: null),
                 shown: null

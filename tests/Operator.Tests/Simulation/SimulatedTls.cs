@@ -10,8 +10,9 @@ namespace Operator.Tests;
 /// reads its Secret late, must be able to shake hands at any moment of a rotation.</summary>
 sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider time)
 {
-    const string Client = "tls-client",
-        Peer = "tls-peer",
+    public const string Client = "tls-client";
+
+    const string Peer = "tls-peer",
         Application = "application";
     static readonly TimeSpan EverySoOften = TimeSpan.FromMinutes(1);
 
@@ -54,37 +55,33 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
         if (seen == this.seen && time.GetUtcNow() < checkAt)
             return;
         (this.seen, checkAt) = (seen, time.GetUtcNow() + EverySoOften);
-        foreach (var process in processes)
+        foreach (var group in processes.GroupBy(process => process.Group))
+        foreach (var process in group)
         {
-            foreach (
-                var other in processes.Where(other =>
-                    other.Group == process.Group && other != process && other.Certificates!.Has(Peer)
-                )
-            )
+            foreach (var other in group.Where(other => other.Name != process.Name))
                 Require(
                     Refusal(process.Certificates!.File(Peer, "ca.crt"), other.Certificates!.File(Peer, "tls.crt")),
                     $"{process.Name} and {other.Name}"
                 );
-            foreach (
-                var (name, application) in applications.Where(application =>
-                    process.Name.StartsWith(application.Key + "-", StringComparison.Ordinal)
-                    && process.Certificates!.Has(Client)
-                    // It may belong to a deleted StoreCluster of the same name.
-                    && Find("pods", $"{process.Name}-0") is { } pod
-                    && pod["metadata"]!["deletionTimestamp"] is null
-                )
-            )
-            {
-                Require(
-                    Refusal(application.File(Application, "ca.crt"), process.Certificates!.File(Client, "tls.crt")),
-                    $"an application of {name} and {process.Name}"
-                );
-                Require(
-                    Refusal(process.Certificates!.File(Client, "ca.crt"), application.File(Application, "tls.crt")),
-                    $"{process.Name} and an application of {name}"
-                );
-            }
+            RequireApplication(process);
         }
+    }
+
+    void RequireApplication(StoreProcess process)
+    {
+        var cluster = process.Name[..process.Name.LastIndexOf('-')];
+        // A terminating pod may belong to a deleted StoreCluster of the same name.
+        if (
+            !applications.TryGetValue(cluster, out var application)
+            || Find("pods", $"{process.Name}-0") is not { } pod
+            || pod["metadata"]!["deletionTimestamp"] is not null
+        )
+            return;
+        Require(
+            Refusal(application.File(Application, "ca.crt"), process.Certificates!.File(Client, "tls.crt"))
+                ?? Refusal(process.Certificates!.File(Client, "ca.crt"), application.File(Application, "tls.crt")),
+            $"{process.Name} and an application of {cluster}"
+        );
     }
 
     /// <summary>Why the operator's connection does not come about; null when it does. <paramref name="shown"/> is told

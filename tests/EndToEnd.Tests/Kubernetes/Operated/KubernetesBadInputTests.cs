@@ -6,8 +6,8 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>What the spec asks for and Kubernetes does not have: said in a condition and an event within 30 s, and then
-/// waited for without a write. All at once, in namespaces of their own: one without rights, one without pods, and one
-/// where the operator may read Secrets and cert-manager's Certificates.</summary>
+/// waited for without a write. All at once, in separate namespaces: one without pods, and one where the operator
+/// may read cert-manager's Certificates.</summary>
 [Collection<KubernetesInstallation>]
 public sealed class KubernetesBadInputTests(KubernetesDemo demo, ITestOutputHelper output)
 {
@@ -40,12 +40,7 @@ public sealed class KubernetesBadInputTests(KubernetesDemo demo, ITestOutputHelp
         ),
         ("no-quota", "PodRejected", "exceeded quota: none", "{}"),
         ("no-image", "ImagePullFailed", "registry.invalid/store:none", """{"image": "registry.invalid/store:none"}"""),
-        (
-            "no-root",
-            "RootSecretUnreadable",
-            "rbac.secretNamespaces",
-            """{"auth": {"rootSecretRef": {"name": "keys"} } }"""
-        ),
+        ("no-root", "RootSecretMissing", "Secret keys", """{"auth": {"rootSecretRef": {"name": "keys"} } }"""),
         (
             "tls-missing",
             "SecretMissing",
@@ -107,19 +102,9 @@ public sealed class KubernetesBadInputTests(KubernetesDemo demo, ITestOutputHelp
         }
     }
 
-    /// <summary>As the chart's rbac.secretNamespaces and rbac.certManager would. There is no cert-manager all the
-    /// same.</summary>
+    /// <summary>As the chart's rbac.certManager would. cert-manager itself is not installed.</summary>
     static async Task LetReadAsync(string space)
     {
-        await Kubectl.RunAsync(
-            "create",
-            "rolebinding",
-            "store-operator-secrets",
-            "--clusterrole=store-operator-secrets",
-            "--serviceaccount=store-system:store-operator",
-            "-n",
-            space
-        );
         await Kubectl.ApplyAsync(
             $$"""
             apiVersion: rbac.authorization.k8s.io/v1

@@ -1,148 +1,164 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>
-/// A cluster over TLS on real pods, with certificates of the operator's own: formed, and then every certificate and
-/// every authority replaced, while a client writes over connections that are a second old at most, and the leading
-/// operator is killed in the middle. No write may be lost or fail, and no container may be restarted.
-/// </summary>
+/// <summary>A plaintext cluster on real pods is switched to mTLS, and then its CAs are rotated, while clients write.
+/// Like etcd's Go client, each of them reads its files once.</summary>
 [Collection<KubernetesInstallation>]
 public sealed class KubernetesTlsTests(KubernetesDemo demo, ITestOutputHelper output)
 {
-    const string Name = "sealed";
+    const string Name = "encrypted";
+    const string Selector = $"storecluster.io/cluster={Name}";
+
+    /// <summary>A client retries when its member restarts. One that is cut off stays so for much longer.</summary>
+    static readonly TimeSpan LongestStall = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public async Task Certificates_and_authorities_are_replaced_and_no_write_fails()
+    public async Task TLS_is_turned_on_and_the_CAs_are_rotated_while_clients_keep_writing()
     {
         demo.RequireKubernetes();
-        // The right to Secrets is given for one namespace at a time.
-        await Kubectl.RunAsync(
-            "create",
-            "rolebinding",
-            "store-operator-secrets",
-            "--clusterrole=store-operator-secrets",
-            "--serviceaccount=store-system:store-operator"
-        );
         await Kubectl.ApplyAsync(
             $$"""
             apiVersion: storecluster.io/v1beta1
             kind: StoreCluster
             metadata: {name: {{Name}}, namespace: default}
             spec:
-              replicas: 3
               storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete} }
-              tls: {client: {}, peer: {}, caOverlapSeconds: 20}
+              update: {soakSeconds: 0}
+              tls: {client: {mode: Plaintext} }
             """
         );
         try
         {
-            var formed = Stopwatch.StartNew();
-            await OperatedCluster.UntilAsync("three members that serve", OperatedCluster.Ready, Name);
-            output.WriteLine($"Ready after {formed.Elapsed.TotalSeconds:0.0} s");
-            await ReplaceUnderWritesAsync();
+            await OperatedCluster.UntilAsync("three ready members", OperatedCluster.Ready, Name);
+            await TurnTlsOnAsync();
+            await RotateAsync();
         }
         finally
         {
             await Kubectl.RunAsync("delete", "storecluster", Name, "--timeout=60s");
-            await Kubectl.RunAsync("delete", "rolebinding", "store-operator-secrets");
         }
     }
 
-    async Task ReplaceUnderWritesAsync()
+    async Task TurnTlsOnAsync()
     {
-        var endpoint = new Uri((await demo.ClientEndpointAsync(Name)).Url);
-        await using var files = await SecretFiles.OpenAsync($"{Name}-client-tls");
-        // A connection of TLS takes its time on a busy machine.
-        await using var client = new WritingClient(
-            $"https://{Name}.default.svc:2379",
-            () => files.Dial(endpoint.Host, endpoint.Port),
-            patience: TimeSpan.FromSeconds(30)
-        );
-        var before = Serials(await OperatedCluster.UntilAsync("member that shows its certificate", AllLoaded, Name));
-        var pods = await PodsAsync();
-        var took = Stopwatch.StartNew();
-
-        // New names for the leaves, which the old authority still signs, and with it new authorities.
-        var now = $"{DateTime.UtcNow:yyyy-MM-dd'T'HH:mm:ss'Z'}";
-        await Kubectl.RunAsync(
-            "patch",
-            "storecluster",
-            Name,
-            "--type=merge",
-            "-p",
-            $$"""{"spec": {"tls": {"rotateCABefore": "{{now}}", "extraSANs": ["store.example"]} } }"""
-        );
-        await OperatedCluster.UntilAsync(
-            "announced authority",
-            status => Phase(status, "client") == "Announcing",
-            Name
-        );
-        await OperatedCluster.KillOperatorAsync();
-        await OperatedCluster.UntilAsync("authority in use", status => Phase(status, "client") == "Reissuing", Name);
-        output.WriteLine($"every member accepts the next authorities after {took.Elapsed.TotalSeconds:0} s");
-        await OperatedCluster.KillOperatorAsync();
-        await OperatedCluster.UntilAsync(
-            "authorities that were replaced",
-            status =>
-                Rotated(status, "client")
-                && Rotated(status, "peer")
-                && AllLoaded(status)
-                && OperatedCluster.Ready(status),
-            Name
-        );
-        output.WriteLine(
-            $"replaced after {took.Elapsed.TotalSeconds:0} s; {client.Acknowledged} writes acknowledged, the"
-                + $" longest pause between two of them {client.TakeLongestStall().TotalMilliseconds:0} ms"
-        );
-
-        var after = Serials(await OperatedCluster.StatusAsync(Name));
-        Assert.Equal(10, after.Count);
-        Assert.All(after, pair => Assert.NotEqual(before[pair.Key], pair.Value));
-        Assert.True(files.Versions >= 3, $"the application's Secret changed {files.Versions - 1} times");
-        Assert.Equal(pods, await PodsAsync());
-        Assert.True(client.Failures == 0, $"{client.Failures} writes failed, the last with {client.LastFailure}");
-        await client.RequireAllAsync();
+        var plaintext = await demo.ClientEndpointAsync(Name);
+        Assert.Null(plaintext.Credentials);
+        await ChangeModeAsync("Permissive", plaintext);
+        var secure = await demo.ClientEndpointAsync(Name);
+        Assert.NotNull(secure.Credentials);
+        await ChangeModeAsync("Mutual", secure);
+        Assert.NotEqual(0, (await plaintext.EtcdctlAsync(["get", "key", "--command-timeout=1s"])).ExitCode);
     }
 
-    /// <summary>Each pod with how often its container was started.</summary>
-    static Task<string> PodsAsync() =>
-        Kubectl.RunAsync(
-            "get",
-            "pods",
-            "-l",
-            $"storecluster.io/cluster={Name}",
-            "-o",
-            "jsonpath={range .items[*]}{.metadata.uid} {.status.containerStatuses[*].restartCount}{\"\\n\"}{end}"
+    async Task ChangeModeAsync(string mode, ClientEndpoint endpoint)
+    {
+        await using var client = await ConnectAsync(endpoint);
+        await client.AnsweredAsync();
+        var before = await PodsAsync();
+        await OperatedCluster.PatchAsync($$"""{"tls": {"client": {"mode": "{{mode}}"} } }""", Name);
+        await Kubectl.UntilAsync(
+            async () =>
+                await PodsAsync() is { Length: 3 } pods && !pods.Intersect(before).Any()
+                    ? null
+                    : $"not all members run in {mode}",
+            TimeSpan.FromMinutes(3)
         );
+        await OperatedCluster.UntilAsync($"three ready members in {mode}", OperatedCluster.Ready, Name);
+        await client.AnsweredAsync();
+        var stall = client.TakeLongestStall();
+        output.WriteLine($"{mode}: {client.Acknowledged} writes, longest pause {stall.TotalMilliseconds:0} ms");
+        Assert.True(stall < LongestStall, $"no write for {stall}: {client.LastFailure}");
+    }
 
-    static bool AllLoaded(JsonElement status) =>
-        Certificates(status) is { Count: 10 } all
-        && all.All(certificate => !certificate.TryGetProperty("loaded", out var loaded) || loaded.GetBoolean());
-
-    static Dictionary<string, string> Serials(JsonElement status) =>
-        Certificates(status)
-            .ToDictionary(
-                certificate => certificate.GetProperty("name").GetString()!,
-                certificate => certificate.GetProperty("serial").GetString()!,
-                StringComparer.Ordinal
+    /// <summary>No write may fail, and no container may restart, although the operator is killed.</summary>
+    async Task RotateAsync()
+    {
+        var (pods, before) = (await PodsAsync(), await CertificatesAsync());
+        string oldCA;
+        var oldCertificate = await ClientCertificateAsync();
+        await using (var old = await ConnectAsync(await demo.ClientEndpointAsync(Name)))
+        {
+            await OperatedCluster.PatchAsync($$"""{"tls": {"rotateCABefore": "{{DateTime.UtcNow:s}}Z"} }""", Name);
+            await OperatedCluster.UntilAsync("a rotation", status => Rotation(status, "client") is not null, Name);
+            await OperatedCluster.KillOperatorAsync();
+            var waiting = await OperatedCluster.UntilAsync(
+                "a rotation that waits for clients",
+                status =>
+                    OperatedCluster.Reason(status, "CertificatesReady") == "CARotationPending"
+                    && Rotation(status, "peer") is null,
+                Name
             );
+            oldCA = Rotation(waiting, "client")!.Value.GetProperty("replaces").GetString()!;
+            await Kubectl.UntilAsync(
+                async () =>
+                    await ClientCertificateAsync() == oldCertificate ? "the client Secret is not reissued" : null,
+                TimeSpan.FromMinutes(1)
+            );
+            await old.AnsweredAsync();
+            await RequireNoFailureAsync(old);
+        }
 
-    static List<JsonElement> Certificates(JsonElement status) =>
-        status.TryGetProperty("tls", out var tls) && tls.TryGetProperty("certificates", out var certificates)
-            ? [.. certificates.EnumerateArray()]
-            : [];
+        await using var restarted = await ConnectAsync(await demo.ClientEndpointAsync(Name));
+        await Kubectl.RunAsync("annotate", "storecluster", Name, $"storecluster.io/confirm-ca-rotation={oldCA}");
+        await OperatedCluster.UntilAsync(
+            "the end of the rotation",
+            status => OperatedCluster.Ready(status) && Rotation(status, "client") is null,
+            Name
+        );
+        await restarted.AnsweredAsync();
+        await RequireNoFailureAsync(restarted);
+        Assert.Empty((await CertificatesAsync()).Intersect(before));
+        Assert.Equal(pods, await PodsAsync());
+    }
 
-    static string? Phase(JsonElement status, string side) =>
-        Side(status, side) is { } found && found.TryGetProperty("rotation", out var rotation)
-            ? rotation.GetProperty("phase").GetString()
+    /// <summary>Its connections last one second, so that it keeps shaking hands.</summary>
+    static async Task<WritingClient> ConnectAsync(ClientEndpoint endpoint)
+    {
+        // Every client writes the same keys.
+        (await endpoint.EtcdctlAsync(["del", "w/", "--prefix"])).Succeeded();
+        return new(
+            endpoint.Url,
+            () =>
+            {
+                var handler = endpoint.Dial();
+                handler.PooledConnectionLifetime = TimeSpan.FromSeconds(1);
+                return handler;
+            },
+            patience: TimeSpan.FromSeconds(5)
+        );
+    }
+
+    static Task RequireNoFailureAsync(WritingClient client)
+    {
+        Assert.True(client.Failures == 0, $"{client.Failures} writes failed, the last with {client.LastFailure}");
+        return client.RequireAllAsync();
+    }
+
+    /// <summary>Each pod's UID and restart count.</summary>
+    static Task<string[]> PodsAsync() =>
+        EachAsync("pods", "{.metadata.uid} {.status.containerStatuses[*].restartCount}");
+
+    static Task<string[]> CertificatesAsync() => EachAsync("secrets", @"{.data.ca\.crt}{.data.tls\.crt}");
+
+    static Task<string> ClientCertificateAsync() =>
+        Kubectl.RunAsync("get", "secret", $"{Name}-client-tls", "-o", @"jsonpath={.data.tls\.crt}");
+
+    static async Task<string[]> EachAsync(string kind, string fields) =>
+        (
+            await Kubectl.RunAsync(
+                "get",
+                kind,
+                "-l",
+                Selector,
+                "-o",
+                $$"""jsonpath={range .items[*]}{{fields}}{"\n"}{end}"""
+            )
+        ).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
+    static JsonElement? Rotation(JsonElement status, string side) =>
+        status.TryGetProperty("tls", out var tls) && tls.TryGetProperty($"{side}CARotation", out var rotation)
+            ? rotation
             : null;
-
-    static bool Rotated(JsonElement status, string side) =>
-        Side(status, side) is { } found && !found.TryGetProperty("rotation", out _);
-
-    static JsonElement? Side(JsonElement status, string side) =>
-        status.TryGetProperty("tls", out var tls) && tls.TryGetProperty(side, out var found) ? found : null;
 }
