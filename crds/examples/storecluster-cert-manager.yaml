@@ -1,6 +1,5 @@
-# Three members that speak TLS by certificates that cert-manager signs. The operator makes a Certificate for each member, for itself and for applications (Secret
-# example-cert-manager-client-tls); its chart has to be installed with rbac.certManager=true and rbac.secretNamespaces={default}. The issuer has to tell its authority
-# (ca.crt), as those of kind CA, Vault and Venafi do.
+# TLS with certificates from cert-manager. Install the operator's chart with rbac.certManager=true. Applications mount
+# the Secret example-cert-manager-client-tls. The issuer must provide ca.crt, as CA, Vault and Venafi issuers do.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:

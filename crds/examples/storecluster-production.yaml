@@ -1,6 +1,6 @@
 # Three members for a team that is woken at night: spread over nodes without exception, encrypted, asking everybody who
-# they are, backed up, updated on Saturdays at two, and their volumes kept when somebody deletes the StoreCluster. The
-# operator's chart needs rbac.secretNamespaces={default}. `kubectl explain storecluster.spec` says more of each field.
+# they are, backed up, updated on Saturdays at two, and their volumes kept when somebody deletes the StoreCluster.
+# `kubectl explain storecluster.spec` says more of each field.
 #
 # Before you apply it:
 # - replace each change-me; `openssl rand -hex 32` makes the password and, run once more, the key
@@ -39,9 +39,6 @@ spec:
     autoCompaction: { retainSeconds: 3600 }
   auth:
     rootSecretRef: { name: production-root }
-  tls:
-    client: {}
-    peer: {}
   backup:
     target:
       s3:

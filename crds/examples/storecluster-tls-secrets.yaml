@@ -1,6 +1,5 @@
-# Three members that speak TLS by certificates that people keep: whoever runs an authority puts what it signs into these Secrets, and new contents reach members without
-# a restart. The operator reads them (its chart's rbac.secretNamespaces has to name this namespace) and says in CertificatesReady what is wrong with them. Each holds
-# tls.crt, tls.key and ca.crt:
+# TLS with certificates that you manage. Members load new contents without a restart, and the condition
+# CertificatesReady reports problems. Each Secret contains tls.crt, tls.key and ca.crt:
 #   kubectl create secret generic example-members --from-file=tls.crt --from-file=tls.key --from-file=ca.crt
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster

@@ -1,6 +1,5 @@
-# Three members that speak TLS with one another and with clients, by certificates of the operator's own making. The operator keeps them in Secrets, so its chart
-# has to be installed with rbac.secretNamespaces={default} (or wherever this is applied). Applications mount Secret example-tls-client-tls, or by hand:
-#   kubectl get secret example-tls-client-tls -o go-template='{{range $name, $text := .data}}{{printf "%s\n%s\n" $name ($text | base64decode)}}{{end}}'
+# The TLS settings with their defaults: mTLS for clients and members, with self-signed CAs.
+# Applications mount the Secret example-tls-client-tls. See operator/docs/secure.md.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:
@@ -11,7 +10,11 @@ spec:
     size: 1Gi
   tls:
     client:
+      # Or Server, Permissive, Plaintext. Go through Permissive to turn TLS on or off without downtime.
       mode: Mutual
-    peer: {}
-    # Authorities from before this moment are replaced, with every certificate, and without a restart.
-    rotateCABefore: "2026-11-27T08:00:00Z"
+      issuer:
+        selfSigned: { validityHours: 2160, caValidityHours: 43800 }
+    # How long a client CA rotation waits for your confirmation: 180 days.
+    caOverlapSeconds: 15552000
+    # Rotates the CAs that were created before this time.
+    # rotateCABefore: "2026-11-27T08:00:00Z"
