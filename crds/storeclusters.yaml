@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "80835b3184139bea"
+    storecluster.io/schema-hash: babfbf005eb175a3
 spec:
   group: storecluster.io
   names:
@@ -148,26 +148,26 @@ spec:
                                   maxLength: 63
                                 prefix:
                                   type: string
-                                  description: What names of objects begin with, such as backups/payments.
-                                  pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                   x-kubernetes-validations:
-                                    - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
+                                    - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
                                       message: write it like backups/payments
                                   maxLength: 512
                                 endpoint:
                                   type: string
                                   description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
-                                  pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$"
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                                   x-kubernetes-validations:
-                                    - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$')"
+                                    - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
                                       message: "write it like https://minio.example:9000"
                                   maxLength: 253
                                 region:
                                   type: string
                                   description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
-                                  pattern: "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$"
+                                  pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                                   x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')"
+                                    - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
                                       message: write it like eu-west-1
                                   maxLength: 63
                                 pathStyle:
@@ -248,10 +248,10 @@ spec:
                                   maxLength: 63
                                 prefix:
                                   type: string
-                                  description: What names of objects begin with, such as backups/payments.
-                                  pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                   x-kubernetes-validations:
-                                    - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
+                                    - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
                                       message: write it like backups/payments
                                   maxLength: 512
                                 account:
@@ -265,9 +265,9 @@ spec:
                                 endpoint:
                                   type: string
                                   description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
-                                  pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$"
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                                   x-kubernetes-validations:
-                                    - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$')"
+                                    - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
                                       message: "write it like https://payments.blob.core.windows.net"
                                   maxLength: 253
                                 credentialsSecretRef:
@@ -306,6 +306,7 @@ spec:
                             - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
                               message: a backup target is one of s3, azure and volume
                           description: Where the backups are, when no StoreBackup is named.
+                          nullable: true
                         snapshot:
                           type: object
                           properties:
@@ -369,26 +370,26 @@ spec:
                                       maxLength: 63
                                     prefix:
                                       type: string
-                                      description: What names of objects begin with, such as backups/payments.
-                                      pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
+                                      description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                      pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                       x-kubernetes-validations:
-                                        - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
+                                        - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
                                           message: write it like backups/payments
                                       maxLength: 512
                                     endpoint:
                                       type: string
                                       description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
-                                      pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$"
+                                      pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                                       x-kubernetes-validations:
-                                        - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$')"
+                                        - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
                                           message: "write it like https://minio.example:9000"
                                       maxLength: 253
                                     region:
                                       type: string
                                       description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
-                                      pattern: "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$"
+                                      pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                                       x-kubernetes-validations:
-                                        - rule: "self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')"
+                                        - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
                                           message: write it like eu-west-1
                                       maxLength: 63
                                     pathStyle:
@@ -469,10 +470,10 @@ spec:
                                       maxLength: 63
                                     prefix:
                                       type: string
-                                      description: What names of objects begin with, such as backups/payments.
-                                      pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
+                                      description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                      pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                       x-kubernetes-validations:
-                                        - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
+                                        - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
                                           message: write it like backups/payments
                                       maxLength: 512
                                     account:
@@ -486,9 +487,9 @@ spec:
                                     endpoint:
                                       type: string
                                       description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
-                                      pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$"
+                                      pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                                       x-kubernetes-validations:
-                                        - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$')"
+                                        - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
                                           message: "write it like https://payments.blob.core.windows.net"
                                       maxLength: 253
                                     credentialsSecretRef:
@@ -527,6 +528,7 @@ spec:
                                 - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
                                   message: a backup target is one of s3, azure and volume
                               description: The volume, bucket or container that the file lies in, where it has no URL.
+                              nullable: true
                             path:
                               type: string
                               description: The file's path there, below its prefix, such as old/etcd.db.
@@ -543,6 +545,7 @@ spec:
                             - rule: "has(self.url) || !(has(self.credentialsSecretRef) || has(self.caSecretRef))"
                               message: credentialsSecretRef and caSecretRef go with url; from has its own
                           description: A file that etcdctl snapshot save wrote, of etcd or of this store, instead of backups.
+                          nullable: true
                         encryptionKeySecretRef:
                           type: object
                           properties:
@@ -576,10 +579,12 @@ spec:
                         time:
                           type: string
                           description: "The state of this moment, with its zone, such as 2026-11-27T20:34:00Z, and nothing that was written later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
-                          pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                          pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
                           x-kubernetes-validations:
-                            - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$')"
+                            - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$')"
                               message: "write it like 2026-11-27T20:34:00Z"
+                            - rule: "!self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')"
+                              message: "must be a valid date and time, such as 2026-11-27T20:34:00Z"
                           maxLength: 33
                         revision:
                           type: integer
@@ -599,6 +604,7 @@ spec:
                         - rule: "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.clusterID) == has(oldSelf.clusterID) && (!has(self.clusterID) || self.clusterID == oldSelf.clusterID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.snapshot) == has(oldSelf.snapshot) && has(self.from) == has(oldSelf.from) && (!has(self.from) || !has(self.from.s3) || (has(oldSelf.from.s3) && self.from.s3.bucket == oldSelf.from.s3.bucket && has(self.from.s3.prefix) == has(oldSelf.from.s3.prefix) && (!has(self.from.s3.prefix) || self.from.s3.prefix == oldSelf.from.s3.prefix))) && (!has(self.from) || !has(self.from.azure) || (has(oldSelf.from.azure) && self.from.azure.container == oldSelf.from.azure.container && has(self.from.azure.prefix) == has(oldSelf.from.azure.prefix) && (!has(self.from.azure.prefix) || self.from.azure.prefix == oldSelf.from.azure.prefix) && has(self.from.azure.account) == has(oldSelf.from.azure.account) && (!has(self.from.azure.account) || self.from.azure.account == oldSelf.from.azure.account))) && (!has(self.from) || !has(self.from.volume) || (has(oldSelf.from.volume) && self.from.volume == oldSelf.from.volume))"
                           message: "bootstrap.restore cannot be changed: it says how the cluster begins, so make another StoreCluster. It can be removed when the cluster has formed"
                       description: Begin with what was backed up. Empty when absent.
+                      nullable: true
                     etcd:
                       type: object
                       properties:
@@ -606,9 +612,16 @@ spec:
                           type: array
                           items:
                             type: string
-                            maxLength: 4096
+                            pattern: "^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$"
+                            x-kubernetes-validations:
+                              - rule: "self.matches('^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$')"
+                                message: "write it like https://etcd-0.etcd.shop.svc:2379"
+                            maxLength: 300
                           description: "Client URLs of its members, such as https://etcd-0.etcd.shop.svc:2379. While one does not answer, the next is asked."
                           x-kubernetes-list-type: set
+                          x-kubernetes-validations:
+                            - rule: "size(self) > 0"
+                              message: must list at least one client URL of etcd
                           maxItems: 64
                         credentialsSecretRef:
                           type: object
@@ -638,10 +651,12 @@ spec:
                       description: Store ids (status.keptVolumes.clusterID), such as 8e9e05c52164694d, of clusters whose volumes are kept and not used. Without it, a StoreCluster that is applied again goes on with the volumes that are left of its name.
                       x-kubernetes-list-type: atomic
                       maxItems: 64
+                      nullable: true
                   x-kubernetes-validations:
                     - rule: "!has(self.restore) || !has(self.etcd)"
                       message: a cluster begins with one of restore and etcd
                   description: How the cluster begins; empty when absent. It cannot be changed, and can be removed when the cluster has formed.
+                  nullable: true
                 replicas:
                   type: integer
                   format: int32
@@ -665,19 +680,32 @@ spec:
                   properties:
                     size:
                       anyOf:
-                        - type: integer
-                        - type: string
+                        - enum:
+                            - a fraction in quotes ('0.5') or with a unit (500m)
+                        - multipleOf: 1
+                      minimum: 0
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
                       description: "Size of each member's volume, such as 50Gi. Volumes grow where the StorageClass allows it, and never shrink; what could not grow can be taken back. Default: 8Gi."
+                      x-kubernetes-validations:
+                        - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('100Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: must be a size between 100Mi and 1Pi; write it like 50Gi
                     storageClassName:
                       type: string
-                      description: "StorageClass of the volumes (storageClass in CloudNativePG), such as fast; the default class of Kubernetes when absent. When another one is named, members are replaced one by one: a new one joins before an old one leaves."
-                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                      description: "StorageClass of the volumes (storageClass in CloudNativePG), such as fast; the default class when absent. The empty string binds existing PersistentVolumes that have no class. Changing it replaces the members one at a time: a new member joins before an old one leaves."
+                      pattern: "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$"
                       x-kubernetes-validations:
-                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                        - rule: "self.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$')"
                           message: write it like fast
+                      maxLength: 253
+                    volumeAttributesClassName:
+                      type: string
+                      description: VolumeAttributesClass of the volumes, such as high-iops. Changing it modifies the existing PVCs in place; removing it leaves them as they are. Requires Kubernetes 1.34, or the feature gate VolumeAttributesClass.
+                      pattern: "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$"
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$')"
+                          message: write it like high-iops
                       maxLength: 253
                     retentionPolicy:
                       type: object
@@ -695,7 +723,9 @@ spec:
                             - Retain
                             - Delete
                       description: What becomes of volumes that are no longer used.
+                      nullable: true
                   description: The volume of each member.
+                  nullable: true
                 resources:
                   type: object
                   properties:
@@ -703,25 +733,51 @@ spec:
                       type: object
                       additionalProperties:
                         anyOf:
-                          - type: integer
-                          - type: string
+                          - enum:
+                              - a fraction in quotes ('0.5') or with a unit (500m)
+                          - multipleOf: 1
+                        minimum: 0
                         pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                         maxLength: 32
                         x-kubernetes-int-or-string: true
                       description: "What the scheduler sets aside for each member, such as cpu: 500m and memory: 1Gi."
                       maxProperties: 64
+                      nullable: true
                     limits:
                       type: object
                       additionalProperties:
                         anyOf:
-                          - type: integer
-                          - type: string
+                          - enum:
+                              - a fraction in quotes ('0.5') or with a unit (500m)
+                          - multipleOf: 1
+                        minimum: 0
                         pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                         maxLength: 32
                         x-kubernetes-int-or-string: true
                       description: "What a member may use at most, such as memory: 4Gi."
                       maxProperties: 64
+                      nullable: true
+                  x-kubernetes-validations:
+                    - rule: "!has(self.requests) || !('cpu' in self.requests) || string(self.requests['cpu']) == '0' || [quantity(string(self.requests['cpu']))].all(q, !q.isLessThan(quantity('1m')) && !q.isGreaterThan(quantity('4096')))"
+                      message: requests.cpu must be between 1m and 4096; write it like 500m or 2
+                    - rule: "!has(self.limits) || !('cpu' in self.limits) || [quantity(string(self.limits['cpu']))].all(q, !q.isLessThan(quantity('1m')) && !q.isGreaterThan(quantity('4096')))"
+                      message: limits.cpu must be between 1m and 4096; write it like 500m or 2
+                    - rule: "!has(self.requests) || !('cpu' in self.requests) || !has(self.limits) || !('cpu' in self.limits) || !quantity(string(self.requests['cpu'])).isGreaterThan(quantity(string(self.limits['cpu'])))"
+                      message: requests.cpu must not exceed limits.cpu; lower the request or raise the limit
+                    - rule: "!has(self.requests) || !('memory' in self.requests) || string(self.requests['memory']) == '0' || [quantity(string(self.requests['memory']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                      message: requests.memory must be between 1Mi and 1Pi; write it like 512Mi or 2Gi
+                    - rule: "!has(self.limits) || !('memory' in self.limits) || [quantity(string(self.limits['memory']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                      message: limits.memory must be between 1Mi and 1Pi; write it like 512Mi or 2Gi
+                    - rule: "!has(self.requests) || !('memory' in self.requests) || !has(self.limits) || !('memory' in self.limits) || !quantity(string(self.requests['memory'])).isGreaterThan(quantity(string(self.limits['memory'])))"
+                      message: requests.memory must not exceed limits.memory; lower the request or raise the limit
+                    - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || string(self.requests['ephemeral-storage']) == '0' || [quantity(string(self.requests['ephemeral-storage']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                      message: requests.ephemeral-storage must be between 1Mi and 1Pi; write it like 1Gi
+                    - rule: "!has(self.limits) || !('ephemeral-storage' in self.limits) || [quantity(string(self.limits['ephemeral-storage']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                      message: limits.ephemeral-storage must be between 1Mi and 1Pi; write it like 1Gi
+                    - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || !has(self.limits) || !('ephemeral-storage' in self.limits) || !quantity(string(self.requests['ephemeral-storage'])).isGreaterThan(quantity(string(self.limits['ephemeral-storage'])))"
+                      message: requests.ephemeral-storage must not exceed limits.ephemeral-storage; lower the request or raise the limit
                   description: "CPU and memory of each member. Defaults apply to a resource that has neither a request nor a limit: requests of cpu 100m and memory 256Mi, and limits of cpu 1 and memory 512Mi."
+                  nullable: true
                 server:
                   type: object
                   properties:
@@ -739,12 +795,17 @@ spec:
                       maximum: 50000
                     quota:
                       anyOf:
-                        - type: integer
-                        - type: string
+                        - enum:
+                            - a fraction in quotes ('0.5') or with a unit (500m)
+                        - multipleOf: 1
+                      minimum: 0
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
                       description: Live bytes above which writes are refused with NOSPACE, such as 4Gi; when absent the store's 2Gi, or half of a volume that is smaller than 4Gi. At most four fifths of the volume.
+                      x-kubernetes-validations:
+                        - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: must be a size between 1Mi and 1Pi; write it like 4Gi
                     autoCompaction:
                       type: object
                       properties:
@@ -767,6 +828,7 @@ spec:
                         - rule: "[has(self.disabled) && self.disabled, has(self.retainSeconds), has(self.retainRevisions)].filter(given, given).size() <= 1"
                           message: server.autoCompaction takes only one of disabled, retainSeconds and retainRevisions
                       description: Automatic compaction. By default, one hour of history is kept, or twice backup.deltaIntervalSeconds if that is longer.
+                      nullable: true
                     snapshotCatchUpEntries:
                       type: integer
                       format: int32
@@ -775,12 +837,17 @@ spec:
                       maximum: 10000000
                     maxRequestSize:
                       anyOf:
-                        - type: integer
-                        - type: string
+                        - enum:
+                            - a fraction in quotes ('0.5') or with a unit (500m)
+                        - multipleOf: 1
+                      minimum: 0
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
                       description: Largest request that is accepted, such as 4Mi; the store's 1.5Mi when absent.
+                      x-kubernetes-validations:
+                        - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Ki')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: must be a size between 1Ki and 1Pi; write it like 4Mi
                     maxTxnOps:
                       type: integer
                       format: int32
@@ -791,13 +858,43 @@ spec:
                       type: array
                       items:
                         type: string
+                        pattern: "^--[a-z][a-z0-9-]*(=.*)?$"
+                        x-kubernetes-validations:
+                          - rule: "self.matches('^--[a-z][a-z0-9-]*(=.*)?$')"
+                            message: write it like --max-concurrent-streams=100
+                          - rule: "!self.matches('^--(auth-setup-password(=|$)|require-auth(=|$))')"
+                            message: the operator manages this flag; use spec.auth instead
+                          - rule: "!self.matches('^--(auto-compaction-)')"
+                            message: the operator manages this flag; use spec.server.autoCompaction instead
+                          - rule: "!self.matches('^--(auto-tls(=|$)|cert-file(=|$)|key-file(=|$)|trusted-ca-file(=|$))')"
+                            message: the operator manages this flag; use spec.tls.client instead
+                          - rule: "!self.matches('^--(advertise-)')"
+                            message: the operator manages this flag; use spec.services.members instead
+                          - rule: "!self.matches('^--(client-cert-auth(=|$))')"
+                            message: the operator manages this flag; use spec.tls.client.mode instead
+                          - rule: "!self.matches('^--(config-file(=|$)|data-dir(=|$)|discovery(=|$)|discovery-|force-new-cluster(=|$)|initial-advertise-|initial-cluster(=|$)|initial-cluster-|listen-|name(=|$)|proxy(=|$)|unsafe-|wal-dir(=|$))')"
+                            message: the operator manages this flag; remove it
+                          - rule: "!self.matches('^--(election-timeout(=|$))')"
+                            message: the operator manages this flag; use spec.server.electionTimeoutMs instead
+                          - rule: "!self.matches('^--(heartbeat-interval(=|$))')"
+                            message: the operator manages this flag; use spec.server.heartbeatIntervalMs instead
+                          - rule: "!self.matches('^--(log-level(=|$))')"
+                            message: the operator manages this flag; use spec.server.logLevel instead
+                          - rule: "!self.matches('^--(max-request-bytes(=|$))')"
+                            message: the operator manages this flag; use spec.server.maxRequestSize instead
+                          - rule: "!self.matches('^--(max-txn-ops(=|$))')"
+                            message: the operator manages this flag; use spec.server.maxTxnOps instead
+                          - rule: "!self.matches('^--(peer-)')"
+                            message: the operator manages this flag; use spec.tls.peer instead
+                          - rule: "!self.matches('^--(quota-backend-bytes(=|$))')"
+                            message: the operator manages this flag; use spec.server.quota instead
+                          - rule: "!self.matches('^--(snapshot-catchup-entries(=|$))')"
+                            message: the operator manages this flag; use spec.server.snapshotCatchUpEntries instead
                         maxLength: 4096
                       description: More flags of the store, such as --max-concurrent-streams=100. Flags that the operator sets, or that have a field, are refused. One that the store does not know stops the update at the first member.
                       x-kubernetes-list-type: atomic
-                      x-kubernetes-validations:
-                        - rule: "self.all(flag, flag.matches('^--[a-z][a-z0-9-]*(=.*)?$'))"
-                          message: server.extraArgs are flags such as --max-concurrent-streams=100
                       maxItems: 64
+                      nullable: true
                     logLevel:
                       type: string
                       description: "How much the store logs; Info when absent. One of: Debug, Info, Warn, Error."
@@ -812,6 +909,7 @@ spec:
                     - rule: "!has(self.heartbeatIntervalMs) || has(self.electionTimeoutMs) || self.heartbeatIntervalMs <= 200"
                       message: server.heartbeatIntervalMs above 200 needs an electionTimeoutMs of at least five times as much
                   description: How the store itself is tuned. What is absent keeps the store's own default.
+                  nullable: true
                 auth:
                   type: object
                   properties:
@@ -877,6 +975,7 @@ spec:
                                 - rule: "(has(self.caValidityHours) ? self.caValidityHours : 43800) >= 3 * (has(self.validityHours) ? self.validityHours : 2160)"
                                   message: selfSigned.caValidityHours must be at least three times validityHours, because a CA is rotated after two thirds of its lifetime
                               description: The operator creates a CA for this cluster and issues the certificates.
+                              nullable: true
                             provided:
                               type: object
                               properties:
@@ -953,10 +1052,12 @@ spec:
                               required:
                                 - issuerRef
                               description: "cert-manager signs: the operator makes a Certificate for each member, for itself and for applications, and cert-manager keeps their Secrets. Replacing the authority itself, with an overlap, is its issuer's concern."
+                          x-kubernetes-map-type: atomic
                           x-kubernetes-validations:
                             - rule: "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1"
                               message: an issuer needs exactly one of selfSigned, provided and certManager
                           description: "Where the certificates come from. Its kind can change only from selfSigned, while the mode is Plaintext. Default: {\"selfSigned\":{}}."
+                          nullable: true
                       x-kubernetes-validations:
                         - rule: "self.mode == 'Permissive' || oldSelf.mode == 'Permissive' || (self.mode == 'Plaintext') == (oldSelf.mode == 'Plaintext')"
                           message: "this change of tls.client.mode would disconnect all clients: set it to Permissive first, which serves plaintext and TLS, then switch the clients, then set the final mode"
@@ -990,6 +1091,7 @@ spec:
                                 - rule: "(has(self.caValidityHours) ? self.caValidityHours : 43800) >= 3 * (has(self.validityHours) ? self.validityHours : 2160)"
                                   message: selfSigned.caValidityHours must be at least three times validityHours, because a CA is rotated after two thirds of its lifetime
                               description: The operator creates a CA for this cluster and issues the certificates.
+                              nullable: true
                             provided:
                               type: object
                               properties:
@@ -1066,10 +1168,12 @@ spec:
                               required:
                                 - issuerRef
                               description: "cert-manager signs: the operator makes a Certificate for each member, for itself and for applications, and cert-manager keeps their Secrets. Replacing the authority itself, with an overlap, is its issuer's concern."
+                          x-kubernetes-map-type: atomic
                           x-kubernetes-validations:
                             - rule: "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1"
                               message: an issuer needs exactly one of selfSigned, provided and certManager
                           description: "Where the certificates come from. Its kind is immutable. Default: {\"selfSigned\":{}}."
+                          nullable: true
                       x-kubernetes-validations:
                         - rule: "((has(self.issuer) && has(self.issuer.provided)) == (has(oldSelf.issuer) && has(oldSelf.issuer.provided)) && (has(self.issuer) && has(self.issuer.certManager)) == (has(oldSelf.issuer) && has(oldSelf.issuer.certManager)))"
                           message: "the kind of tls.peer.issuer is immutable: create another StoreCluster, and migrate the data to it"
@@ -1079,17 +1183,24 @@ spec:
                       type: array
                       items:
                         type: string
-                        maxLength: 4096
+                        pattern: "^(([*][.])?[a-z0-9]([-a-z0-9_.]*[a-z0-9])?|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$"
+                        x-kubernetes-validations:
+                          - rule: "self.matches('^(([*][.])?[a-z0-9]([-a-z0-9_.]*[a-z0-9])?|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$')"
+                            message: write it like store.example.com
+                        maxLength: 253
                       description: Additional DNS names and IP addresses for the server certificates, such as store.example.com for a load balancer. Changing them restarts no member. Ignored for provided certificates.
                       x-kubernetes-list-type: set
                       maxItems: 64
+                      nullable: true
                     rotateCABefore:
                       type: string
                       description: "A time, such as 2026-11-27T08:00:00Z. Self-signed CAs that were created before it are rotated, together with their certificates."
-                      pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                      pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
                       x-kubernetes-validations:
-                        - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-][0-9]{2}:[0-9]{2})$')"
+                        - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$')"
                           message: "write it like 2026-11-27T20:34:00Z"
+                        - rule: "!self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')"
+                          message: "must be a valid date and time, such as 2026-11-27T20:34:00Z"
                       maxLength: 33
                     caOverlapSeconds:
                       type: integer
@@ -1124,26 +1235,26 @@ spec:
                               maxLength: 63
                             prefix:
                               type: string
-                              description: What names of objects begin with, such as backups/payments.
-                              pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                               x-kubernetes-validations:
-                                - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
+                                - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
                                   message: write it like backups/payments
                               maxLength: 512
                             endpoint:
                               type: string
                               description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
-                              pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$"
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                               x-kubernetes-validations:
-                                - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?$')"
+                                - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
                                   message: "write it like https://minio.example:9000"
                               maxLength: 253
                             region:
                               type: string
                               description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
-                              pattern: "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$"
+                              pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                               x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')"
+                                - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
                                   message: write it like eu-west-1
                               maxLength: 63
                             pathStyle:
@@ -1224,10 +1335,10 @@ spec:
                               maxLength: 63
                             prefix:
                               type: string
-                              description: What names of objects begin with, such as backups/payments.
-                              pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                               x-kubernetes-validations:
-                                - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
+                                - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
                                   message: write it like backups/payments
                               maxLength: 512
                             account:
@@ -1241,9 +1352,9 @@ spec:
                             endpoint:
                               type: string
                               description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
-                              pattern: "^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$"
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                               x-kubernetes-validations:
-                                - rule: "self.matches('^https?://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?(/[A-Za-z0-9]+)?$')"
+                                - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
                                   message: "write it like https://payments.blob.core.windows.net"
                               maxLength: 253
                             credentialsSecretRef:
@@ -1359,6 +1470,7 @@ spec:
                           minimum: 1
                           maximum: 100000
                       description: "What is kept. everyMomentDays: 30 is CloudNativePG's retentionPolicy 30d; with hourly, daily and weekly: 0 beside it nothing older is kept. What is absent keeps the agent's own default."
+                      nullable: true
                     drill:
                       type: object
                       properties:
@@ -1375,6 +1487,7 @@ spec:
                           minimum: 1
                           maximum: 999999999
                       description: Restoring the newest backup for practice.
+                      nullable: true
                     resources:
                       type: object
                       properties:
@@ -1382,33 +1495,64 @@ spec:
                           type: object
                           additionalProperties:
                             anyOf:
-                              - type: integer
-                              - type: string
+                              - enum:
+                                  - a fraction in quotes ('0.5') or with a unit (500m)
+                              - multipleOf: 1
+                            minimum: 0
                             pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                             maxLength: 32
                             x-kubernetes-int-or-string: true
                           description: "What the scheduler sets aside for each member, such as cpu: 500m and memory: 1Gi."
                           maxProperties: 64
+                          nullable: true
                         limits:
                           type: object
                           additionalProperties:
                             anyOf:
-                              - type: integer
-                              - type: string
+                              - enum:
+                                  - a fraction in quotes ('0.5') or with a unit (500m)
+                              - multipleOf: 1
+                            minimum: 0
                             pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                             maxLength: 32
                             x-kubernetes-int-or-string: true
                           description: "What a member may use at most, such as memory: 4Gi."
                           maxProperties: 64
+                          nullable: true
+                      x-kubernetes-validations:
+                        - rule: "!has(self.requests) || !('cpu' in self.requests) || string(self.requests['cpu']) == '0' || [quantity(string(self.requests['cpu']))].all(q, !q.isLessThan(quantity('1m')) && !q.isGreaterThan(quantity('4096')))"
+                          message: requests.cpu must be between 1m and 4096; write it like 500m or 2
+                        - rule: "!has(self.limits) || !('cpu' in self.limits) || [quantity(string(self.limits['cpu']))].all(q, !q.isLessThan(quantity('1m')) && !q.isGreaterThan(quantity('4096')))"
+                          message: limits.cpu must be between 1m and 4096; write it like 500m or 2
+                        - rule: "!has(self.requests) || !('cpu' in self.requests) || !has(self.limits) || !('cpu' in self.limits) || !quantity(string(self.requests['cpu'])).isGreaterThan(quantity(string(self.limits['cpu'])))"
+                          message: requests.cpu must not exceed limits.cpu; lower the request or raise the limit
+                        - rule: "!has(self.requests) || !('memory' in self.requests) || string(self.requests['memory']) == '0' || [quantity(string(self.requests['memory']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: requests.memory must be between 1Mi and 1Pi; write it like 512Mi or 2Gi
+                        - rule: "!has(self.limits) || !('memory' in self.limits) || [quantity(string(self.limits['memory']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: limits.memory must be between 1Mi and 1Pi; write it like 512Mi or 2Gi
+                        - rule: "!has(self.requests) || !('memory' in self.requests) || !has(self.limits) || !('memory' in self.limits) || !quantity(string(self.requests['memory'])).isGreaterThan(quantity(string(self.limits['memory'])))"
+                          message: requests.memory must not exceed limits.memory; lower the request or raise the limit
+                        - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || string(self.requests['ephemeral-storage']) == '0' || [quantity(string(self.requests['ephemeral-storage']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: requests.ephemeral-storage must be between 1Mi and 1Pi; write it like 1Gi
+                        - rule: "!has(self.limits) || !('ephemeral-storage' in self.limits) || [quantity(string(self.limits['ephemeral-storage']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: limits.ephemeral-storage must be between 1Mi and 1Pi; write it like 1Gi
+                        - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || !has(self.limits) || !('ephemeral-storage' in self.limits) || !quantity(string(self.requests['ephemeral-storage'])).isGreaterThan(quantity(string(self.limits['ephemeral-storage'])))"
+                          message: requests.ephemeral-storage must not exceed limits.ephemeral-storage; lower the request or raise the limit
                       description: "CPU and memory of the agent in each member's pod. Defaults apply to a resource that has neither a request nor a limit: a tenth of the member's CPU request, a quarter of its CPU limit, a request of 64Mi, and its memory limit (without one, its memory request or 512Mi, whichever is more)."
+                      nullable: true
                     scratchSize:
                       anyOf:
-                        - type: integer
-                        - type: string
+                        - enum:
+                            - a fraction in quotes ('0.5') or with a unit (500m)
+                        - multipleOf: 1
+                      minimum: 0
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
                       description: Most that the agent takes of the node's disk for unfinished backups and drills, such as 20Gi; eight times server.quota when absent. They need up to four times the size of the store. A backup that needs more fails, and says so.
+                      x-kubernetes-validations:
+                        - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: must be a size between 1Mi and 1Pi; write it like 20Gi
                   required:
                     - target
                   x-kubernetes-validations:
@@ -1416,6 +1560,8 @@ spec:
                       message: backup.recoveryPointSeconds must be at least twice deltaIntervalSeconds, or each late delta would break it
                     - rule: "!has(self.deltaIntervalSeconds) || !has(self.fullIntervalSeconds) || self.fullIntervalSeconds > self.deltaIntervalSeconds"
                       message: backup.fullIntervalSeconds must be more than deltaIntervalSeconds
+                    - rule: "has(self.encryptionKeySecretRef) || (has(self.unencrypted) && self.unencrypted)"
+                      message: "backups need encryptionKeySecretRef; to store them without encryption, set unencrypted: true"
                   description: Backups, taken by an agent in each member's pod. None when absent.
                 spread:
                   type: array
@@ -1425,9 +1571,9 @@ spec:
                       key:
                         type: string
                         description: The nodes' label, such as topology.kubernetes.io/zone, kubernetes.io/hostname or example.com/rack.
-                        pattern: "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$"
+                        pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"
                         x-kubernetes-validations:
-                          - rule: "self.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')"
+                          - rule: "self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')"
                             message: write it like topology.kubernetes.io/zone
                         maxLength: 317
                       mode:
@@ -1444,6 +1590,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - key
                   maxItems: 64
+                  nullable: true
                 disruption:
                   type: object
                   properties:
@@ -1454,6 +1601,7 @@ spec:
                         - Quorum
                         - None
                   description: What node drains may do.
+                  nullable: true
                 update:
                   type: object
                   properties:
@@ -1475,8 +1623,18 @@ spec:
                             x-kubernetes-validations:
                               - rule: "self.matches('^[-0-9A-Za-z*,/?#@ ]+$')"
                                 message: "write it like 0 2 * * *"
-                              - rule: "!self.matches('^ *([^ ]+ +){5}[^ ]+ *$')"
-                                message: "a schedule has five fields; leave out the seconds, as in 0 2 * * *"
+                              - rule: "self.matches('(?i)^ *(([^ @]+ +){4}[^ @]+|@(hourly|daily|midnight|weekly|monthly|yearly|annually)) *$')"
+                                message: "must have five fields and no seconds, such as 0 2 * * *, or be a macro such as @daily"
+                              - rule: "!self.matches('^ *([^ ]+ +){0}([^ ]*[-,])?([6-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
+                                message: the minute must be 0 to 59
+                              - rule: "!self.matches('^ *([^ ]+ +){1}([^ ]*[-,])?(2[4-9]|[3-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
+                                message: the hour must be 0 to 23
+                              - rule: "!self.matches('^ *([^ ]+ +){2}([^ ]*[-,])?(0+|3[2-9]|[4-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
+                                message: the day of month must be 1 to 31
+                              - rule: "!self.matches('^ *([^ ]+ +){3}([^ ]*[-,])?(0+|1[3-9]|[2-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
+                                message: the month must be 1 to 12
+                              - rule: "!self.matches('^ *([^ ]+ +){4}([^ ]*[-,])?([89]|[1-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
+                                message: the day of week must be 0 to 7
                             maxLength: 100
                           timeZone:
                             type: string
@@ -1485,6 +1643,8 @@ spec:
                             x-kubernetes-validations:
                               - rule: "self.matches('^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$')"
                                 message: write it like Europe/Lisbon
+                              - rule: "timestamp('2000-01-01T00:00:00Z').getHours(self) >= 0"
+                                message: must be an IANA time zone, such as Europe/Lisbon or UTC
                             maxLength: 64
                           durationSeconds:
                             type: integer
@@ -1498,6 +1658,7 @@ spec:
                       description: When members that serve may be restarted or replaced for a change of the spec; at any time when absent. An update that has begun goes on in the next window. Repairs and a StoreRestore do not wait.
                       x-kubernetes-list-type: atomic
                       maxItems: 64
+                      nullable: true
                     soakSeconds:
                       type: integer
                       format: int32
@@ -1518,6 +1679,7 @@ spec:
                         - Retry
                         - Rollback
                   description: How members are restarted when their template changes.
+                  nullable: true
                 healing:
                   type: object
                   properties:
@@ -1540,6 +1702,7 @@ spec:
                       minimum: 10
                       maximum: 86400
                   description: When a member that is gone is replaced by a new one.
+                  nullable: true
                 services:
                   type: object
                   properties:
@@ -1559,7 +1722,11 @@ spec:
                             type: string
                             maxLength: 4096
                           description: "More annotations, such as example.com/internal: \"true\" for a cloud's load balancer."
+                          x-kubernetes-validations:
+                            - rule: "self.all(key, key.matches('(?i)^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                              message: every key must be a qualified name, such as team or example.com/team
                           maxProperties: 64
+                          nullable: true
                         labels:
                           type: object
                           additionalProperties:
@@ -1570,7 +1737,11 @@ spec:
                                 message: write it like payments
                             maxLength: 63
                           description: "More labels, such as team: payments."
+                          x-kubernetes-validations:
+                            - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                              message: every key must be a qualified name, such as team or example.com/team
                           maxProperties: 64
+                          nullable: true
                         ipFamilyPolicy:
                           type: string
                           description: "Addresses of one or of both families; the cluster's default when absent. One of: SingleStack, PreferDualStack, RequireDualStack."
@@ -1582,16 +1753,21 @@ spec:
                           type: array
                           items:
                             type: string
-                            maxLength: 4096
+                            pattern: "^((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])/(3[0-2]|[12]?[0-9])|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$"
+                            x-kubernetes-validations:
+                              - rule: "self.matches('^((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])/(3[0-2]|[12]?[0-9])|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$')"
+                                message: write it like 10.0.0.0/8
+                            maxLength: 49
                           description: "Addresses that the load balancer lets in, such as 10.0.0.0/8; all when absent. Pods and nodes reach the members without it: see network.clients."
                           x-kubernetes-list-type: atomic
                           maxItems: 64
+                          nullable: true
                         loadBalancerClass:
                           type: string
-                          description: Who makes the load balancer, such as example.com/internal; the cloud's default when absent. Kubernetes knows it since 1.21, and lets nobody change it while type is LoadBalancer.
-                          pattern: "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$"
+                          description: The load balancer implementation, such as example.com/internal; the cloud's default when absent. Kubernetes does not allow it to change while type is LoadBalancer.
+                          pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"
                           x-kubernetes-validations:
-                            - rule: "self.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')"
+                            - rule: "self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')"
                               message: write it like example.com/internal
                           maxLength: 317
                         externalTrafficPolicy:
@@ -1606,6 +1782,7 @@ spec:
                         - rule: "!has(self.externalTrafficPolicy) || (has(self.type) && self.type != 'ClusterIP')"
                           message: "services.client.externalTrafficPolicy goes with type: LoadBalancer or NodePort"
                       description: The Service that clients use; it has the StoreCluster's name.
+                      nullable: true
                     members:
                       type: object
                       properties:
@@ -1620,7 +1797,11 @@ spec:
                             type: string
                             maxLength: 4096
                           description: "Annotations of these Services, such as external-dns.alpha.kubernetes.io/ttl: \"60\"."
+                          x-kubernetes-validations:
+                            - rule: "self.all(key, key.matches('(?i)^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                              message: every key must be a qualified name, such as team or example.com/team
                           maxProperties: 64
+                          nullable: true
                         labels:
                           type: object
                           additionalProperties:
@@ -1631,12 +1812,19 @@ spec:
                                 message: write it like payments
                             maxLength: 63
                           description: "Labels of these Services, such as exposed: \"true\"."
+                          x-kubernetes-validations:
+                            - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                              message: every key must be a qualified name, such as team or example.com/team
                           maxProperties: 64
+                          nullable: true
+                      x-kubernetes-map-type: atomic
                       description: "A Service for each member, whose address the member advertises: for clients outside of Kubernetes that follow the member list. None when absent."
+                      nullable: true
                     allowUnauthenticated:
                       type: boolean
                       description: Allow NodePort and LoadBalancer Services without tls.client.mode Mutual or auth. Anyone who reaches them can read and write all data.
                   description: The Services in front of the members.
+                  nullable: true
                 network:
                   type: object
                   properties:
@@ -1673,7 +1861,9 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                       maxItems: 64
+                      nullable: true
                   description: Who reaches the members.
+                  nullable: true
                 monitoring:
                   type: object
                   properties:
@@ -1694,7 +1884,11 @@ spec:
                             message: write it like payments
                         maxLength: 63
                       description: "Labels of the PodMonitor, by which a Prometheus selects it, such as release: prometheus."
+                      x-kubernetes-validations:
+                        - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                          message: every key must be a qualified name, such as team or example.com/team
                       maxProperties: 64
+                      nullable: true
                     intervalSeconds:
                       type: integer
                       format: int32
@@ -1705,6 +1899,7 @@ spec:
                     - rule: "!(has(self.labels) || has(self.intervalSeconds)) || (has(self.mode) && self.mode == 'PodMonitor')"
                       message: "monitoring.labels and intervalSeconds are a PodMonitor's: write mode: PodMonitor, or leave them out"
                   description: How Prometheus finds the members.
+                  nullable: true
                 inheritedMetadata:
                   type: object
                   properties:
@@ -1719,9 +1914,12 @@ spec:
                         maxLength: 63
                       description: "Labels, such as team: payments. Those of the operator's own cannot be overridden."
                       x-kubernetes-validations:
+                        - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                          message: every key must be a qualified name, such as team or example.com/team
                         - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
                           message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
                       maxProperties: 64
+                      nullable: true
                     annotations:
                       type: object
                       additionalProperties:
@@ -1729,10 +1927,14 @@ spec:
                         maxLength: 4096
                       description: "Annotations, such as example.com/owner: payments."
                       x-kubernetes-validations:
+                        - rule: "self.all(key, key.matches('(?i)^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                          message: every key must be a qualified name, such as team or example.com/team
                         - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
                           message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
                       maxProperties: 64
+                      nullable: true
                   description: "Labels and annotations of every object that the operator makes for this cluster, also of pods, which are restarted for it one by one. What an object says itself comes first. For pods alone there is podTemplate.metadata: the members' are the only ones."
+                  nullable: true
                 podTemplate:
                   type: object
                   properties:
@@ -1750,9 +1952,12 @@ spec:
                             maxLength: 63
                           description: "Additional labels of the pods, such as team: payments. The operator's own labels cannot be set."
                           x-kubernetes-validations:
+                            - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                              message: every key must be a qualified name, such as team or example.com/team
                             - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
                               message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
                           maxProperties: 64
+                          nullable: true
                         annotations:
                           type: object
                           additionalProperties:
@@ -1760,10 +1965,14 @@ spec:
                             maxLength: 4096
                           description: "Additional annotations of the pods, such as example.com/owner: payments."
                           x-kubernetes-validations:
+                            - rule: "self.all(key, key.matches('(?i)^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                              message: every key must be a qualified name, such as team or example.com/team
                             - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
                               message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
                           maxProperties: 64
+                          nullable: true
                       description: Labels and annotations of the pods.
+                      nullable: true
                     spec:
                       type: object
                       properties:
@@ -1797,6 +2006,8 @@ spec:
                                                   type: array
                                                   items:
                                                     type: string
+                                                  nullable: true
+                                            nullable: true
                                           matchFields:
                                             type: array
                                             items:
@@ -1810,11 +2021,15 @@ spec:
                                                   type: array
                                                   items:
                                                     type: string
+                                                  nullable: true
+                                            nullable: true
+                                        nullable: true
                                       weight:
                                         type: integer
                                         format: int32
                                     required:
                                       - weight
+                                  nullable: true
                                 requiredDuringSchedulingIgnoredDuringExecution:
                                   type: object
                                   properties:
@@ -1836,6 +2051,8 @@ spec:
                                                   type: array
                                                   items:
                                                     type: string
+                                                  nullable: true
+                                            nullable: true
                                           matchFields:
                                             type: array
                                             items:
@@ -1849,6 +2066,11 @@ spec:
                                                   type: array
                                                   items:
                                                     type: string
+                                                  nullable: true
+                                            nullable: true
+                                      nullable: true
+                                  nullable: true
+                              nullable: true
                             podAffinity:
                               type: object
                               properties:
@@ -1876,18 +2098,24 @@ spec:
                                                       type: array
                                                       items:
                                                         type: string
+                                                      nullable: true
+                                                nullable: true
                                               matchLabels:
                                                 type: object
                                                 additionalProperties:
                                                   type: string
+                                                nullable: true
+                                            nullable: true
                                           matchLabelKeys:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
                                           mismatchLabelKeys:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
                                           namespaceSelector:
                                             type: object
                                             properties:
@@ -1904,21 +2132,28 @@ spec:
                                                       type: array
                                                       items:
                                                         type: string
+                                                      nullable: true
+                                                nullable: true
                                               matchLabels:
                                                 type: object
                                                 additionalProperties:
                                                   type: string
+                                                nullable: true
+                                            nullable: true
                                           namespaces:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
                                           topologyKey:
                                             type: string
+                                        nullable: true
                                       weight:
                                         type: integer
                                         format: int32
                                     required:
                                       - weight
+                                  nullable: true
                                 requiredDuringSchedulingIgnoredDuringExecution:
                                   type: array
                                   items:
@@ -1940,18 +2175,24 @@ spec:
                                                   type: array
                                                   items:
                                                     type: string
+                                                  nullable: true
+                                            nullable: true
                                           matchLabels:
                                             type: object
                                             additionalProperties:
                                               type: string
+                                            nullable: true
+                                        nullable: true
                                       matchLabelKeys:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
                                       mismatchLabelKeys:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
                                       namespaceSelector:
                                         type: object
                                         properties:
@@ -1968,16 +2209,23 @@ spec:
                                                   type: array
                                                   items:
                                                     type: string
+                                                  nullable: true
+                                            nullable: true
                                           matchLabels:
                                             type: object
                                             additionalProperties:
                                               type: string
+                                            nullable: true
+                                        nullable: true
                                       namespaces:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
                                       topologyKey:
                                         type: string
+                                  nullable: true
+                              nullable: true
                             podAntiAffinity:
                               type: object
                               properties:
@@ -2005,18 +2253,24 @@ spec:
                                                       type: array
                                                       items:
                                                         type: string
+                                                      nullable: true
+                                                nullable: true
                                               matchLabels:
                                                 type: object
                                                 additionalProperties:
                                                   type: string
+                                                nullable: true
+                                            nullable: true
                                           matchLabelKeys:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
                                           mismatchLabelKeys:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
                                           namespaceSelector:
                                             type: object
                                             properties:
@@ -2033,21 +2287,28 @@ spec:
                                                       type: array
                                                       items:
                                                         type: string
+                                                      nullable: true
+                                                nullable: true
                                               matchLabels:
                                                 type: object
                                                 additionalProperties:
                                                   type: string
+                                                nullable: true
+                                            nullable: true
                                           namespaces:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
                                           topologyKey:
                                             type: string
+                                        nullable: true
                                       weight:
                                         type: integer
                                         format: int32
                                     required:
                                       - weight
+                                  nullable: true
                                 requiredDuringSchedulingIgnoredDuringExecution:
                                   type: array
                                   items:
@@ -2069,18 +2330,24 @@ spec:
                                                   type: array
                                                   items:
                                                     type: string
+                                                  nullable: true
+                                            nullable: true
                                           matchLabels:
                                             type: object
                                             additionalProperties:
                                               type: string
+                                            nullable: true
+                                        nullable: true
                                       matchLabelKeys:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
                                       mismatchLabelKeys:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
                                       namespaceSelector:
                                         type: object
                                         properties:
@@ -2097,16 +2364,24 @@ spec:
                                                   type: array
                                                   items:
                                                     type: string
+                                                  nullable: true
+                                            nullable: true
                                           matchLabels:
                                             type: object
                                             additionalProperties:
                                               type: string
+                                            nullable: true
+                                        nullable: true
                                       namespaces:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
                                       topologyKey:
                                         type: string
+                                  nullable: true
+                              nullable: true
+                          nullable: true
                         automountServiceAccountToken:
                           type: boolean
                         containers:
@@ -2118,10 +2393,12 @@ spec:
                                 type: array
                                 items:
                                   type: string
+                                nullable: true
                               command:
                                 type: array
                                 items:
                                   type: string
+                                nullable: true
                               env:
                                 type: array
                                 items:
@@ -2144,6 +2421,7 @@ spec:
                                               type: string
                                             optional:
                                               type: boolean
+                                          nullable: true
                                         fieldRef:
                                           type: object
                                           properties:
@@ -2151,6 +2429,7 @@ spec:
                                               type: string
                                             fieldPath:
                                               type: string
+                                          nullable: true
                                         fileKeyRef:
                                           type: object
                                           properties:
@@ -2162,6 +2441,7 @@ spec:
                                               type: string
                                             volumeName:
                                               type: string
+                                          nullable: true
                                         resourceFieldRef:
                                           type: object
                                           properties:
@@ -2172,6 +2452,7 @@ spec:
                                               pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                                             resource:
                                               type: string
+                                          nullable: true
                                         secretKeyRef:
                                           type: object
                                           properties:
@@ -2181,12 +2462,15 @@ spec:
                                               type: string
                                             optional:
                                               type: boolean
+                                          nullable: true
+                                      nullable: true
                                   required:
                                     - name
                                 maxItems: 256
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
                                   - name
+                                nullable: true
                               envFrom:
                                 type: array
                                 items:
@@ -2199,6 +2483,7 @@ spec:
                                           type: string
                                         optional:
                                           type: boolean
+                                      nullable: true
                                     prefix:
                                       type: string
                                     secretRef:
@@ -2208,6 +2493,8 @@ spec:
                                           type: string
                                         optional:
                                           type: boolean
+                                      nullable: true
+                                nullable: true
                               image:
                                 type: string
                               imagePullPolicy:
@@ -2225,6 +2512,8 @@ spec:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
+                                        nullable: true
                                       httpGet:
                                         type: object
                                         properties:
@@ -2239,6 +2528,7 @@ spec:
                                                   type: string
                                                 value:
                                                   type: string
+                                            nullable: true
                                           path:
                                             type: string
                                           port:
@@ -2247,6 +2537,7 @@ spec:
                                             type: string
                                           scheme:
                                             type: string
+                                        nullable: true
                                       sleep:
                                         type: object
                                         properties:
@@ -2262,6 +2553,8 @@ spec:
                                             type: string
                                           port:
                                             x-kubernetes-int-or-string: true
+                                        nullable: true
+                                    nullable: true
                                   preStop:
                                     type: object
                                     properties:
@@ -2272,6 +2565,8 @@ spec:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
+                                        nullable: true
                                       httpGet:
                                         type: object
                                         properties:
@@ -2286,6 +2581,7 @@ spec:
                                                   type: string
                                                 value:
                                                   type: string
+                                            nullable: true
                                           path:
                                             type: string
                                           port:
@@ -2294,6 +2590,7 @@ spec:
                                             type: string
                                           scheme:
                                             type: string
+                                        nullable: true
                                       sleep:
                                         type: object
                                         properties:
@@ -2309,8 +2606,11 @@ spec:
                                             type: string
                                           port:
                                             x-kubernetes-int-or-string: true
+                                        nullable: true
+                                    nullable: true
                                   stopSignal:
                                     type: string
+                                nullable: true
                               livenessProbe:
                                 type: object
                                 properties:
@@ -2321,6 +2621,8 @@ spec:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
+                                    nullable: true
                                   failureThreshold:
                                     type: integer
                                     format: int32
@@ -2350,6 +2652,7 @@ spec:
                                               type: string
                                             value:
                                               type: string
+                                        nullable: true
                                       path:
                                         type: string
                                       port:
@@ -2358,6 +2661,7 @@ spec:
                                         type: string
                                       scheme:
                                         type: string
+                                    nullable: true
                                   initialDelaySeconds:
                                     type: integer
                                     format: int32
@@ -2374,12 +2678,14 @@ spec:
                                         type: string
                                       port:
                                         x-kubernetes-int-or-string: true
+                                    nullable: true
                                   terminationGracePeriodSeconds:
                                     type: integer
                                     format: int64
                                   timeoutSeconds:
                                     type: integer
                                     format: int32
+                                nullable: true
                               name:
                                 type: string
                                 maxLength: 512
@@ -2403,6 +2709,7 @@ spec:
                                   required:
                                     - containerPort
                                 maxItems: 64
+                                nullable: true
                               readinessProbe:
                                 type: object
                                 properties:
@@ -2413,6 +2720,8 @@ spec:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
+                                    nullable: true
                                   failureThreshold:
                                     type: integer
                                     format: int32
@@ -2442,6 +2751,7 @@ spec:
                                               type: string
                                             value:
                                               type: string
+                                        nullable: true
                                       path:
                                         type: string
                                       port:
@@ -2450,6 +2760,7 @@ spec:
                                         type: string
                                       scheme:
                                         type: string
+                                    nullable: true
                                   initialDelaySeconds:
                                     type: integer
                                     format: int32
@@ -2466,12 +2777,14 @@ spec:
                                         type: string
                                       port:
                                         x-kubernetes-int-or-string: true
+                                    nullable: true
                                   terminationGracePeriodSeconds:
                                     type: integer
                                     format: int64
                                   timeoutSeconds:
                                     type: integer
                                     format: int32
+                                nullable: true
                               resizePolicy:
                                 type: array
                                 items:
@@ -2481,6 +2794,7 @@ spec:
                                       type: string
                                     restartPolicy:
                                       type: string
+                                nullable: true
                               resources:
                                 type: object
                                 properties:
@@ -2493,16 +2807,20 @@ spec:
                                           type: string
                                         request:
                                           type: string
+                                    nullable: true
                                   limits:
                                     type: object
                                     additionalProperties:
                                       x-kubernetes-preserve-unknown-fields: true
                                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                    nullable: true
                                   requests:
                                     type: object
                                     additionalProperties:
                                       x-kubernetes-preserve-unknown-fields: true
                                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                    nullable: true
+                                nullable: true
                               restartPolicy:
                                 type: string
                               restartPolicyRules:
@@ -2522,6 +2840,9 @@ spec:
                                           items:
                                             type: integer
                                             format: int32
+                                          nullable: true
+                                      nullable: true
+                                nullable: true
                               securityContext:
                                 type: object
                                 properties:
@@ -2534,6 +2855,7 @@ spec:
                                         type: string
                                       type:
                                         type: string
+                                    nullable: true
                                   capabilities:
                                     type: object
                                     properties:
@@ -2541,10 +2863,13 @@ spec:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
                                       drop:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
+                                    nullable: true
                                   privileged:
                                     type: boolean
                                   procMount:
@@ -2570,6 +2895,7 @@ spec:
                                         type: string
                                       user:
                                         type: string
+                                    nullable: true
                                   seccompProfile:
                                     type: object
                                     properties:
@@ -2577,6 +2903,7 @@ spec:
                                         type: string
                                       type:
                                         type: string
+                                    nullable: true
                                   windowsOptions:
                                     type: object
                                     properties:
@@ -2588,6 +2915,8 @@ spec:
                                         type: boolean
                                       runAsUserName:
                                         type: string
+                                    nullable: true
+                                nullable: true
                               startupProbe:
                                 type: object
                                 properties:
@@ -2598,6 +2927,8 @@ spec:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
+                                    nullable: true
                                   failureThreshold:
                                     type: integer
                                     format: int32
@@ -2627,6 +2958,7 @@ spec:
                                               type: string
                                             value:
                                               type: string
+                                        nullable: true
                                       path:
                                         type: string
                                       port:
@@ -2635,6 +2967,7 @@ spec:
                                         type: string
                                       scheme:
                                         type: string
+                                    nullable: true
                                   initialDelaySeconds:
                                     type: integer
                                     format: int32
@@ -2651,12 +2984,14 @@ spec:
                                         type: string
                                       port:
                                         x-kubernetes-int-or-string: true
+                                    nullable: true
                                   terminationGracePeriodSeconds:
                                     type: integer
                                     format: int64
                                   timeoutSeconds:
                                     type: integer
                                     format: int32
+                                nullable: true
                               stdin:
                                 type: boolean
                               stdinOnce:
@@ -2676,6 +3011,7 @@ spec:
                                       type: string
                                     name:
                                       type: string
+                                nullable: true
                               volumeMounts:
                                 type: array
                                 items:
@@ -2685,6 +3021,7 @@ spec:
                                       type: array
                                       items:
                                         type: string
+                                      nullable: true
                                     mountPath:
                                       type: string
                                       maxLength: 512
@@ -2706,6 +3043,7 @@ spec:
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
                                   - mountPath
+                                nullable: true
                               workingDir:
                                 type: string
                             x-kubernetes-validations:
@@ -2727,6 +3065,7 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - name
+                          nullable: true
                         dnsConfig:
                           type: object
                           properties:
@@ -2734,6 +3073,7 @@ spec:
                               type: array
                               items:
                                 type: string
+                              nullable: true
                             options:
                               type: array
                               items:
@@ -2743,10 +3083,13 @@ spec:
                                     type: string
                                   value:
                                     type: string
+                              nullable: true
                             searches:
                               type: array
                               items:
                                 type: string
+                              nullable: true
+                          nullable: true
                         dnsPolicy:
                           type: string
                         enableServiceLinks:
@@ -2763,6 +3106,7 @@ spec:
                                 format: int32
                             required:
                               - priority
+                          nullable: true
                         hostAliases:
                           type: array
                           items:
@@ -2772,8 +3116,10 @@ spec:
                                 type: array
                                 items:
                                   type: string
+                                nullable: true
                               ip:
                                 type: string
+                          nullable: true
                         hostIPC:
                           type: boolean
                         hostNetwork:
@@ -2793,6 +3139,7 @@ spec:
                             properties:
                               name:
                                 type: string
+                          nullable: true
                         initContainers:
                           type: array
                           items:
@@ -2802,10 +3149,12 @@ spec:
                                 type: array
                                 items:
                                   type: string
+                                nullable: true
                               command:
                                 type: array
                                 items:
                                   type: string
+                                nullable: true
                               env:
                                 type: array
                                 items:
@@ -2828,6 +3177,7 @@ spec:
                                               type: string
                                             optional:
                                               type: boolean
+                                          nullable: true
                                         fieldRef:
                                           type: object
                                           properties:
@@ -2835,6 +3185,7 @@ spec:
                                               type: string
                                             fieldPath:
                                               type: string
+                                          nullable: true
                                         fileKeyRef:
                                           type: object
                                           properties:
@@ -2846,6 +3197,7 @@ spec:
                                               type: string
                                             volumeName:
                                               type: string
+                                          nullable: true
                                         resourceFieldRef:
                                           type: object
                                           properties:
@@ -2856,6 +3208,7 @@ spec:
                                               pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                                             resource:
                                               type: string
+                                          nullable: true
                                         secretKeyRef:
                                           type: object
                                           properties:
@@ -2865,12 +3218,15 @@ spec:
                                               type: string
                                             optional:
                                               type: boolean
+                                          nullable: true
+                                      nullable: true
                                   required:
                                     - name
                                 maxItems: 256
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
                                   - name
+                                nullable: true
                               envFrom:
                                 type: array
                                 items:
@@ -2883,6 +3239,7 @@ spec:
                                           type: string
                                         optional:
                                           type: boolean
+                                      nullable: true
                                     prefix:
                                       type: string
                                     secretRef:
@@ -2892,6 +3249,8 @@ spec:
                                           type: string
                                         optional:
                                           type: boolean
+                                      nullable: true
+                                nullable: true
                               image:
                                 type: string
                               imagePullPolicy:
@@ -2909,6 +3268,8 @@ spec:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
+                                        nullable: true
                                       httpGet:
                                         type: object
                                         properties:
@@ -2923,6 +3284,7 @@ spec:
                                                   type: string
                                                 value:
                                                   type: string
+                                            nullable: true
                                           path:
                                             type: string
                                           port:
@@ -2931,6 +3293,7 @@ spec:
                                             type: string
                                           scheme:
                                             type: string
+                                        nullable: true
                                       sleep:
                                         type: object
                                         properties:
@@ -2946,6 +3309,8 @@ spec:
                                             type: string
                                           port:
                                             x-kubernetes-int-or-string: true
+                                        nullable: true
+                                    nullable: true
                                   preStop:
                                     type: object
                                     properties:
@@ -2956,6 +3321,8 @@ spec:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
+                                        nullable: true
                                       httpGet:
                                         type: object
                                         properties:
@@ -2970,6 +3337,7 @@ spec:
                                                   type: string
                                                 value:
                                                   type: string
+                                            nullable: true
                                           path:
                                             type: string
                                           port:
@@ -2978,6 +3346,7 @@ spec:
                                             type: string
                                           scheme:
                                             type: string
+                                        nullable: true
                                       sleep:
                                         type: object
                                         properties:
@@ -2993,8 +3362,11 @@ spec:
                                             type: string
                                           port:
                                             x-kubernetes-int-or-string: true
+                                        nullable: true
+                                    nullable: true
                                   stopSignal:
                                     type: string
+                                nullable: true
                               livenessProbe:
                                 type: object
                                 properties:
@@ -3005,6 +3377,8 @@ spec:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
+                                    nullable: true
                                   failureThreshold:
                                     type: integer
                                     format: int32
@@ -3034,6 +3408,7 @@ spec:
                                               type: string
                                             value:
                                               type: string
+                                        nullable: true
                                       path:
                                         type: string
                                       port:
@@ -3042,6 +3417,7 @@ spec:
                                         type: string
                                       scheme:
                                         type: string
+                                    nullable: true
                                   initialDelaySeconds:
                                     type: integer
                                     format: int32
@@ -3058,12 +3434,14 @@ spec:
                                         type: string
                                       port:
                                         x-kubernetes-int-or-string: true
+                                    nullable: true
                                   terminationGracePeriodSeconds:
                                     type: integer
                                     format: int64
                                   timeoutSeconds:
                                     type: integer
                                     format: int32
+                                nullable: true
                               name:
                                 type: string
                                 maxLength: 512
@@ -3087,6 +3465,7 @@ spec:
                                   required:
                                     - containerPort
                                 maxItems: 64
+                                nullable: true
                               readinessProbe:
                                 type: object
                                 properties:
@@ -3097,6 +3476,8 @@ spec:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
+                                    nullable: true
                                   failureThreshold:
                                     type: integer
                                     format: int32
@@ -3126,6 +3507,7 @@ spec:
                                               type: string
                                             value:
                                               type: string
+                                        nullable: true
                                       path:
                                         type: string
                                       port:
@@ -3134,6 +3516,7 @@ spec:
                                         type: string
                                       scheme:
                                         type: string
+                                    nullable: true
                                   initialDelaySeconds:
                                     type: integer
                                     format: int32
@@ -3150,12 +3533,14 @@ spec:
                                         type: string
                                       port:
                                         x-kubernetes-int-or-string: true
+                                    nullable: true
                                   terminationGracePeriodSeconds:
                                     type: integer
                                     format: int64
                                   timeoutSeconds:
                                     type: integer
                                     format: int32
+                                nullable: true
                               resizePolicy:
                                 type: array
                                 items:
@@ -3165,6 +3550,7 @@ spec:
                                       type: string
                                     restartPolicy:
                                       type: string
+                                nullable: true
                               resources:
                                 type: object
                                 properties:
@@ -3177,16 +3563,20 @@ spec:
                                           type: string
                                         request:
                                           type: string
+                                    nullable: true
                                   limits:
                                     type: object
                                     additionalProperties:
                                       x-kubernetes-preserve-unknown-fields: true
                                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                    nullable: true
                                   requests:
                                     type: object
                                     additionalProperties:
                                       x-kubernetes-preserve-unknown-fields: true
                                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                    nullable: true
+                                nullable: true
                               restartPolicy:
                                 type: string
                               restartPolicyRules:
@@ -3206,6 +3596,9 @@ spec:
                                           items:
                                             type: integer
                                             format: int32
+                                          nullable: true
+                                      nullable: true
+                                nullable: true
                               securityContext:
                                 type: object
                                 properties:
@@ -3218,6 +3611,7 @@ spec:
                                         type: string
                                       type:
                                         type: string
+                                    nullable: true
                                   capabilities:
                                     type: object
                                     properties:
@@ -3225,10 +3619,13 @@ spec:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
                                       drop:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
+                                    nullable: true
                                   privileged:
                                     type: boolean
                                   procMount:
@@ -3254,6 +3651,7 @@ spec:
                                         type: string
                                       user:
                                         type: string
+                                    nullable: true
                                   seccompProfile:
                                     type: object
                                     properties:
@@ -3261,6 +3659,7 @@ spec:
                                         type: string
                                       type:
                                         type: string
+                                    nullable: true
                                   windowsOptions:
                                     type: object
                                     properties:
@@ -3272,6 +3671,8 @@ spec:
                                         type: boolean
                                       runAsUserName:
                                         type: string
+                                    nullable: true
+                                nullable: true
                               startupProbe:
                                 type: object
                                 properties:
@@ -3282,6 +3683,8 @@ spec:
                                         type: array
                                         items:
                                           type: string
+                                        nullable: true
+                                    nullable: true
                                   failureThreshold:
                                     type: integer
                                     format: int32
@@ -3311,6 +3714,7 @@ spec:
                                               type: string
                                             value:
                                               type: string
+                                        nullable: true
                                       path:
                                         type: string
                                       port:
@@ -3319,6 +3723,7 @@ spec:
                                         type: string
                                       scheme:
                                         type: string
+                                    nullable: true
                                   initialDelaySeconds:
                                     type: integer
                                     format: int32
@@ -3335,12 +3740,14 @@ spec:
                                         type: string
                                       port:
                                         x-kubernetes-int-or-string: true
+                                    nullable: true
                                   terminationGracePeriodSeconds:
                                     type: integer
                                     format: int64
                                   timeoutSeconds:
                                     type: integer
                                     format: int32
+                                nullable: true
                               stdin:
                                 type: boolean
                               stdinOnce:
@@ -3360,6 +3767,7 @@ spec:
                                       type: string
                                     name:
                                       type: string
+                                nullable: true
                               volumeMounts:
                                 type: array
                                 items:
@@ -3369,6 +3777,7 @@ spec:
                                       type: array
                                       items:
                                         type: string
+                                      nullable: true
                                     mountPath:
                                       type: string
                                       maxLength: 512
@@ -3390,6 +3799,7 @@ spec:
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
                                   - mountPath
+                                nullable: true
                               workingDir:
                                 type: string
                             x-kubernetes-validations:
@@ -3411,22 +3821,26 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - name
+                          nullable: true
                         nodeName:
                           type: string
                         nodeSelector:
                           type: object
                           additionalProperties:
                             type: string
+                          nullable: true
                         os:
                           type: object
                           properties:
                             name:
                               type: string
+                          nullable: true
                         overhead:
                           type: object
                           additionalProperties:
                             x-kubernetes-preserve-unknown-fields: true
                             pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                          nullable: true
                         preemptionPolicy:
                           type: string
                         priority:
@@ -3441,6 +3855,7 @@ spec:
                             properties:
                               conditionType:
                                 type: string
+                          nullable: true
                         resourceClaims:
                           type: array
                           items:
@@ -3452,6 +3867,7 @@ spec:
                                 type: string
                               resourceClaimTemplateName:
                                 type: string
+                          nullable: true
                         resources:
                           type: object
                           properties:
@@ -3464,16 +3880,20 @@ spec:
                                     type: string
                                   request:
                                     type: string
+                              nullable: true
                             limits:
                               type: object
                               additionalProperties:
                                 x-kubernetes-preserve-unknown-fields: true
                                 pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                              nullable: true
                             requests:
                               type: object
                               additionalProperties:
                                 x-kubernetes-preserve-unknown-fields: true
                                 pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                              nullable: true
+                          nullable: true
                         restartPolicy:
                           type: string
                         runtimeClassName:
@@ -3487,11 +3907,13 @@ spec:
                             properties:
                               name:
                                 type: string
+                          nullable: true
                         schedulingGroup:
                           type: object
                           properties:
                             podGroupName:
                               type: string
+                          nullable: true
                         securityContext:
                           type: object
                           properties:
@@ -3502,6 +3924,7 @@ spec:
                                   type: string
                                 type:
                                   type: string
+                              nullable: true
                             fsGroup:
                               type: integer
                               format: int64
@@ -3528,6 +3951,7 @@ spec:
                                   type: string
                                 user:
                                   type: string
+                              nullable: true
                             seccompProfile:
                               type: object
                               properties:
@@ -3535,11 +3959,13 @@ spec:
                                   type: string
                                 type:
                                   type: string
+                              nullable: true
                             supplementalGroups:
                               type: array
                               items:
                                 type: integer
                                 format: int64
+                              nullable: true
                             supplementalGroupsPolicy:
                               type: string
                             sysctls:
@@ -3551,6 +3977,7 @@ spec:
                                     type: string
                                   value:
                                     type: string
+                              nullable: true
                             windowsOptions:
                               type: object
                               properties:
@@ -3562,6 +3989,8 @@ spec:
                                   type: boolean
                                 runAsUserName:
                                   type: string
+                              nullable: true
+                          nullable: true
                         serviceAccount:
                           type: string
                         serviceAccountName:
@@ -3591,6 +4020,7 @@ spec:
                                 format: int64
                               value:
                                 type: string
+                          nullable: true
                         topologySpreadConstraints:
                           type: array
                           items:
@@ -3612,14 +4042,19 @@ spec:
                                           type: array
                                           items:
                                             type: string
+                                          nullable: true
+                                    nullable: true
                                   matchLabels:
                                     type: object
                                     additionalProperties:
                                       type: string
+                                    nullable: true
+                                nullable: true
                               matchLabelKeys:
                                 type: array
                                 items:
                                   type: string
+                                nullable: true
                               maxSkew:
                                 type: integer
                                 format: int32
@@ -3636,6 +4071,7 @@ spec:
                                 type: string
                             required:
                               - maxSkew
+                          nullable: true
                         volumes:
                           type: array
                           items:
@@ -3653,6 +4089,7 @@ spec:
                                     type: boolean
                                   volumeID:
                                     type: string
+                                nullable: true
                               azureDisk:
                                 type: object
                                 properties:
@@ -3668,6 +4105,7 @@ spec:
                                     type: string
                                   readOnly:
                                     type: boolean
+                                nullable: true
                               azureFile:
                                 type: object
                                 properties:
@@ -3677,6 +4115,7 @@ spec:
                                     type: string
                                   shareName:
                                     type: string
+                                nullable: true
                               cephfs:
                                 type: object
                                 properties:
@@ -3684,6 +4123,7 @@ spec:
                                     type: array
                                     items:
                                       type: string
+                                    nullable: true
                                   path:
                                     type: string
                                   readOnly:
@@ -3695,8 +4135,10 @@ spec:
                                     properties:
                                       name:
                                         type: string
+                                    nullable: true
                                   user:
                                     type: string
+                                nullable: true
                               cinder:
                                 type: object
                                 properties:
@@ -3709,8 +4151,10 @@ spec:
                                     properties:
                                       name:
                                         type: string
+                                    nullable: true
                                   volumeID:
                                     type: string
+                                nullable: true
                               configMap:
                                 type: object
                                 properties:
@@ -3735,10 +4179,12 @@ spec:
                                         user:
                                           type: integer
                                           format: int64
+                                    nullable: true
                                   name:
                                     type: string
                                   optional:
                                     type: boolean
+                                nullable: true
                               csi:
                                 type: object
                                 properties:
@@ -3751,12 +4197,15 @@ spec:
                                     properties:
                                       name:
                                         type: string
+                                    nullable: true
                                   readOnly:
                                     type: boolean
                                   volumeAttributes:
                                     type: object
                                     additionalProperties:
                                       type: string
+                                    nullable: true
+                                nullable: true
                               downwardAPI:
                                 type: object
                                 properties:
@@ -3778,6 +4227,7 @@ spec:
                                               type: string
                                             fieldPath:
                                               type: string
+                                          nullable: true
                                         mode:
                                           type: integer
                                           format: int32
@@ -3793,9 +4243,12 @@ spec:
                                               pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                                             resource:
                                               type: string
+                                          nullable: true
                                         user:
                                           type: integer
                                           format: int64
+                                    nullable: true
+                                nullable: true
                               emptyDir:
                                 type: object
                                 properties:
@@ -3807,6 +4260,7 @@ spec:
                                   sizeLimit:
                                     x-kubernetes-preserve-unknown-fields: true
                                     pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                nullable: true
                               ephemeral:
                                 type: object
                                 properties:
@@ -3820,10 +4274,13 @@ spec:
                                             type: object
                                             additionalProperties:
                                               type: string
+                                            nullable: true
                                           labels:
                                             type: object
                                             additionalProperties:
                                               type: string
+                                            nullable: true
+                                        nullable: true
                                       spec:
                                         type: object
                                         properties:
@@ -3831,6 +4288,7 @@ spec:
                                             type: array
                                             items:
                                               type: string
+                                            nullable: true
                                           dataSource:
                                             type: object
                                             properties:
@@ -3840,6 +4298,7 @@ spec:
                                                 type: string
                                               name:
                                                 type: string
+                                            nullable: true
                                           dataSourceRef:
                                             type: object
                                             properties:
@@ -3851,6 +4310,7 @@ spec:
                                                 type: string
                                               namespace:
                                                 type: string
+                                            nullable: true
                                           resources:
                                             type: object
                                             properties:
@@ -3859,11 +4319,14 @@ spec:
                                                 additionalProperties:
                                                   x-kubernetes-preserve-unknown-fields: true
                                                   pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                                nullable: true
                                               requests:
                                                 type: object
                                                 additionalProperties:
                                                   x-kubernetes-preserve-unknown-fields: true
                                                   pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                                                nullable: true
+                                            nullable: true
                                           selector:
                                             type: object
                                             properties:
@@ -3880,10 +4343,14 @@ spec:
                                                       type: array
                                                       items:
                                                         type: string
+                                                      nullable: true
+                                                nullable: true
                                               matchLabels:
                                                 type: object
                                                 additionalProperties:
                                                   type: string
+                                                nullable: true
+                                            nullable: true
                                           storageClassName:
                                             type: string
                                           volumeAttributesClassName:
@@ -3892,6 +4359,9 @@ spec:
                                             type: string
                                           volumeName:
                                             type: string
+                                        nullable: true
+                                    nullable: true
+                                nullable: true
                               fc:
                                 type: object
                                 properties:
@@ -3906,10 +4376,13 @@ spec:
                                     type: array
                                     items:
                                       type: string
+                                    nullable: true
                                   wwids:
                                     type: array
                                     items:
                                       type: string
+                                    nullable: true
+                                nullable: true
                               flexVolume:
                                 type: object
                                 properties:
@@ -3921,6 +4394,7 @@ spec:
                                     type: object
                                     additionalProperties:
                                       type: string
+                                    nullable: true
                                   readOnly:
                                     type: boolean
                                   secretRef:
@@ -3928,6 +4402,8 @@ spec:
                                     properties:
                                       name:
                                         type: string
+                                    nullable: true
+                                nullable: true
                               flocker:
                                 type: object
                                 properties:
@@ -3935,6 +4411,7 @@ spec:
                                     type: string
                                   datasetUUID:
                                     type: string
+                                nullable: true
                               gcePersistentDisk:
                                 type: object
                                 properties:
@@ -3947,6 +4424,7 @@ spec:
                                     type: string
                                   readOnly:
                                     type: boolean
+                                nullable: true
                               gitRepo:
                                 type: object
                                 properties:
@@ -3956,6 +4434,7 @@ spec:
                                     type: string
                                   revision:
                                     type: string
+                                nullable: true
                               glusterfs:
                                 type: object
                                 properties:
@@ -3965,6 +4444,7 @@ spec:
                                     type: string
                                   readOnly:
                                     type: boolean
+                                nullable: true
                               hostPath:
                                 type: object
                                 properties:
@@ -3972,6 +4452,7 @@ spec:
                                     type: string
                                   type:
                                     type: string
+                                nullable: true
                               image:
                                 type: object
                                 properties:
@@ -3979,6 +4460,7 @@ spec:
                                     type: string
                                   reference:
                                     type: string
+                                nullable: true
                               iscsi:
                                 type: object
                                 properties:
@@ -4001,6 +4483,7 @@ spec:
                                     type: array
                                     items:
                                       type: string
+                                    nullable: true
                                   readOnly:
                                     type: boolean
                                   secretRef:
@@ -4008,6 +4491,7 @@ spec:
                                     properties:
                                       name:
                                         type: string
+                                    nullable: true
                                   targetPortal:
                                     type: string
                                 required:
@@ -4024,6 +4508,7 @@ spec:
                                     type: boolean
                                   server:
                                     type: string
+                                nullable: true
                               persistentVolumeClaim:
                                 type: object
                                 properties:
@@ -4031,6 +4516,7 @@ spec:
                                     type: string
                                   readOnly:
                                     type: boolean
+                                nullable: true
                               photonPersistentDisk:
                                 type: object
                                 properties:
@@ -4038,6 +4524,7 @@ spec:
                                     type: string
                                   pdID:
                                     type: string
+                                nullable: true
                               portworxVolume:
                                 type: object
                                 properties:
@@ -4047,6 +4534,7 @@ spec:
                                     type: boolean
                                   volumeID:
                                     type: string
+                                nullable: true
                               projected:
                                 type: object
                                 properties:
@@ -4080,10 +4568,14 @@ spec:
                                                         type: array
                                                         items:
                                                           type: string
+                                                        nullable: true
+                                                  nullable: true
                                                 matchLabels:
                                                   type: object
                                                   additionalProperties:
                                                     type: string
+                                                  nullable: true
+                                              nullable: true
                                             name:
                                               type: string
                                             optional:
@@ -4095,6 +4587,7 @@ spec:
                                             user:
                                               type: integer
                                               format: int64
+                                          nullable: true
                                         configMap:
                                           type: object
                                           properties:
@@ -4113,10 +4606,12 @@ spec:
                                                   user:
                                                     type: integer
                                                     format: int64
+                                              nullable: true
                                             name:
                                               type: string
                                             optional:
                                               type: boolean
+                                          nullable: true
                                         downwardAPI:
                                           type: object
                                           properties:
@@ -4132,6 +4627,7 @@ spec:
                                                         type: string
                                                       fieldPath:
                                                         type: string
+                                                    nullable: true
                                                   mode:
                                                     type: integer
                                                     format: int32
@@ -4147,9 +4643,12 @@ spec:
                                                         pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                                                       resource:
                                                         type: string
+                                                    nullable: true
                                                   user:
                                                     type: integer
                                                     format: int64
+                                              nullable: true
+                                          nullable: true
                                         podCertificate:
                                           type: object
                                           properties:
@@ -4173,6 +4672,8 @@ spec:
                                               type: object
                                               additionalProperties:
                                                 type: string
+                                              nullable: true
+                                          nullable: true
                                         secret:
                                           type: object
                                           properties:
@@ -4191,10 +4692,12 @@ spec:
                                                   user:
                                                     type: integer
                                                     format: int64
+                                              nullable: true
                                             name:
                                               type: string
                                             optional:
                                               type: boolean
+                                          nullable: true
                                         serviceAccountToken:
                                           type: object
                                           properties:
@@ -4208,6 +4711,9 @@ spec:
                                             user:
                                               type: integer
                                               format: int64
+                                          nullable: true
+                                    nullable: true
+                                nullable: true
                               quobyte:
                                 type: object
                                 properties:
@@ -4223,6 +4729,7 @@ spec:
                                     type: string
                                   volume:
                                     type: string
+                                nullable: true
                               rbd:
                                 type: object
                                 properties:
@@ -4236,6 +4743,7 @@ spec:
                                     type: array
                                     items:
                                       type: string
+                                    nullable: true
                                   pool:
                                     type: string
                                   readOnly:
@@ -4245,8 +4753,10 @@ spec:
                                     properties:
                                       name:
                                         type: string
+                                    nullable: true
                                   user:
                                     type: string
+                                nullable: true
                               scaleIO:
                                 type: object
                                 properties:
@@ -4263,6 +4773,7 @@ spec:
                                     properties:
                                       name:
                                         type: string
+                                    nullable: true
                                   sslEnabled:
                                     type: boolean
                                   storageMode:
@@ -4273,6 +4784,7 @@ spec:
                                     type: string
                                   volumeName:
                                     type: string
+                                nullable: true
                               secret:
                                 type: object
                                 properties:
@@ -4297,10 +4809,12 @@ spec:
                                         user:
                                           type: integer
                                           format: int64
+                                    nullable: true
                                   optional:
                                     type: boolean
                                   secretName:
                                     type: string
+                                nullable: true
                               storageos:
                                 type: object
                                 properties:
@@ -4313,10 +4827,12 @@ spec:
                                     properties:
                                       name:
                                         type: string
+                                    nullable: true
                                   volumeName:
                                     type: string
                                   volumeNamespace:
                                     type: string
+                                nullable: true
                               vsphereVolume:
                                 type: object
                                 properties:
@@ -4328,6 +4844,7 @@ spec:
                                     type: string
                                   volumePath:
                                     type: string
+                                nullable: true
                             x-kubernetes-validations:
                               - rule: "!self.name.matches('^(data|switch-over|etcd-credentials|tls-(client|peer)|(backup|restore)-(login|credentials|authority|authorization|volume|key))$')"
                                 message: the operator uses a volume with this name for data or credentials; choose another name
@@ -4337,6 +4854,7 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - name
+                          nullable: true
                       x-kubernetes-validations:
                         - rule: "!has(self.hostname) && !has(self.subdomain)"
                           message: members find each other by hostname and subdomain, which the StatefulSet sets; remove them
@@ -4347,13 +4865,23 @@ spec:
                         - rule: "!has(self.initContainers) || self.initContainers.all(c, !(c.name in ['store', 'backup-agent']))"
                           message: store and backup-agent are the operator's containers; move the entry to containers or rename it
                       description: "A Kubernetes PodSpec, such as nodeSelector: {disk: ssd}; see kubectl explain pod.spec. It is merged over the operator's like a strategic merge patch. The containers store and backup-agent and the init containers restore and migrate are the operator's: an entry with such a name changes that container, except for its image, command and args. Other entries are added."
+                      nullable: true
                   description: A pod template, as in a StatefulSet, that is merged over the members' pods.
+                  nullable: true
               x-kubernetes-validations:
-                - rule: "!has(self.version) || !has(self.image) || !self.image.matches(':[^/]+$') || (self.image + '@').contains(':' + self.version + '@') || (has(oldSelf.version) && self.version == oldSelf.version && has(oldSelf.image) && self.image == oldSelf.image)"
+                - rule: "!has(self.version) || !has(self.image) || !self.image.matches(':[^/]+$') || (self.image + '@').contains(':' + self.version + '@')"
                   message: "version does nothing beside an image with a tag or digest of its own: leave one of them out"
                 - rule: "self.tls.client.mode == 'Mutual' || has(self.auth) || !has(self.services) || (has(self.services.allowUnauthenticated) && self.services.allowUnauthenticated) || !(has(self.services.members) || (has(self.services.client) && has(self.services.client.type) && self.services.client.type != 'ClusterIP'))"
                   message: "a NodePort or LoadBalancer Service would expose all data without authentication: set tls.client.mode to Mutual, add auth, or set services.allowUnauthenticated to true"
+                - rule: "!has(self.server) || !has(self.server.quota) || 5.0 * quantity(string(self.server.quota)).asApproximateFloat() <= 4.0 * quantity(has(self.storage) && has(self.storage.size) ? string(self.storage.size) : '8Gi').asApproximateFloat()"
+                  message: "server.quota must not exceed 80% of storage.size (default 8Gi), because the log shares the volume; lower the quota or raise the size"
               description: What is wanted. The operator never writes here.
+              default:
+                replicas: 3
+                tls:
+                  client:
+                    mode: Mutual
+                  peer: {}
             status:
               type: object
               properties:
@@ -4807,5 +5335,3 @@ spec:
               message: "metadata.name must not end in -peers: another cluster's headless Service could have that name"
             - rule: "!self.metadata.name.matches('-[0-9]+-client$')"
               message: "metadata.name must not end in a number and -client: the Service of another cluster's member could have that name"
-          required:
-            - spec
