@@ -246,8 +246,7 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
     static async Task<string> ShellAsync(string line, string? input = null) =>
         (await RunAsync(line, input)).Succeeded().Output;
 
-    static Task<ShellResult> RunAsync(string line, string? input) =>
-        Shell.RunAsync("bash", ["-c", $". {Own.Environment}; {line}"], null, Soon, input, Stop);
+    static Task<ShellResult> RunAsync(string line, string? input) => Own.ShellAsync(line, Soon, input);
 
     static Task<ShellResult> KubeAsync(string script, params string[] arguments) =>
         Own.RunAsync(script, TimeSpan.FromMinutes(6), arguments);

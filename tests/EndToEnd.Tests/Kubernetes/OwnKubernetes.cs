@@ -7,15 +7,9 @@ namespace EndToEnd.Tests;
 /// <param name="run">Its folder, such as /run/kube-moves.</param>
 /// <param name="port">Of its API server.</param>
 /// <param name="network">The first half of its addresses.</param>
-sealed class OwnKubernetes(string run, string port, string network)
+/// <param name="version">Such as 1.29.4; null for KUBE_VERSION or the scripts' default.</param>
+sealed class OwnKubernetes(string run, string port, string network, string? version = null)
 {
-    readonly Dictionary<string, string> variables = new(StringComparer.Ordinal)
-    {
-        ["KUBE_RUN"] = run,
-        ["KUBE_PORT"] = port,
-        ["KUBE_NET"] = network,
-    };
-
     /// <summary>Sourced by a shell, it leads kubectl there.</summary>
     public string Environment => $"{run}/env";
 
@@ -30,8 +24,33 @@ sealed class OwnKubernetes(string run, string port, string network)
         Shell.RunAsync(
             Path.Combine(Binaries.KubeScripts!, script),
             arguments,
-            variables,
+            Variables(),
             limit,
             cancellationToken: TestContext.Current.CancellationToken
         );
+
+    /// <summary>Runs a bash command line in which kubectl and helm reach this cluster.</summary>
+    public Task<ShellResult> ShellAsync(string line, TimeSpan limit, string? input = null) =>
+        Shell.RunAsync(
+            "bash",
+            ["-c", $". {Environment}; {line}"],
+            null,
+            limit,
+            input,
+            TestContext.Current.CancellationToken
+        );
+
+    Dictionary<string, string> Variables()
+    {
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["KUBE_RUN"] = run,
+            ["KUBE_PORT"] = port,
+            ["KUBE_NET"] = network,
+        };
+        // An inherited cache would hold the programs of another version.
+        if (version is not null)
+            (variables["KUBE_VERSION"], variables["KUBE_CACHE"]) = (version, "");
+        return variables;
+    }
 }
