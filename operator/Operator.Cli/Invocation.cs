@@ -1,9 +1,16 @@
+using System.Text.Json;
+
 namespace Operator.Cli;
+
+/// <summary>An expected failure. The message is empty if kubectl has already printed the error.</summary>
+sealed class PluginException(string message) : Exception(message);
 
 /// <summary>One run of a command: its arguments, and kubectl with the user's connection flags.</summary>
 sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
 {
-    public static readonly Argument<string> Name = ObjectName.Argument("NAME", "Name of the StoreCluster");
+    const int Interrupted = 130;
+
+    public static readonly Argument<string> Name = new("NAME") { Description = "Name of the StoreCluster" };
 
     public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask for confirmation" };
 
@@ -14,6 +21,27 @@ sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
     public Kubectl Kubectl { get; } = new(ConnectionOptions.Of(parsed), cancellation);
 
     public int ExitCode { get; set; }
+
+    /// <summary>Reports an expected failure as one line and exit code 1.</summary>
+    public async Task<int> RunAsync(Func<Invocation, Task> command)
+    {
+        try
+        {
+            await command(this);
+            return ExitCode;
+        }
+        catch (Exception) when (cancellation.IsCancellationRequested)
+        {
+            return Interrupted;
+        }
+        catch (Exception error)
+            when (error is PluginException or IOException or UnauthorizedAccessException or JsonException)
+        {
+            if (error.Message.Length > 0)
+                Terminal.Note($"error: {error.Message}");
+            return 1;
+        }
+    }
 
     public Task<StoreCluster> ClusterAsync() => Kubectl.GetAsync<StoreCluster>(parsed.GetRequiredValue(Name));
 

@@ -9,69 +9,37 @@ static class Plugin
 
     public static ParseResult Parse(IReadOnlyList<string> arguments)
     {
-        var (name, yes, system) = (Invocation.Name, Invocation.Yes, ConnectionOptions.OperatorNamespace);
-        Symbol[] waiting = [name, Progress.Wait, Progress.Timeout];
-        Symbol[] connecting = [name, MemberTunnel.Member];
-        var root = new RootCommand("Inspect and operate StoreClusters.")
-        {
-            new Verb("status", "Show the members and what needs attention", StatusCommand.RunAsync, [name, system]),
-            new Verb(
-                "etcdctl",
-                "Run etcdctl with the cluster's credentials",
-                EtcdctlCommand.RunAsync,
-                [.. connecting, EtcdctlCommand.Arguments]
-            ),
-            new Verb("console", "Open the store's web console in a browser", ConsoleCommand.RunAsync, connecting),
-            new Verb("restart", "Restart the members one at a time", LifecycleCommands.RestartAsync, waiting),
-            new Verb(
-                "replace-member",
-                "Replace a member and its volume",
-                MemberCommands.ReplaceAsync,
-                [.. waiting, MemberCommands.Replaced, yes]
-            ),
-            new Verb(
-                "transfer-leader",
-                "Make another member the leader",
-                MemberCommands.TransferAsync,
-                [.. waiting, MemberCommands.Target]
-            ),
-            new Verb(
-                "suspend",
-                "Stop all members and keep the data",
-                LifecycleCommands.SuspendAsync,
-                [.. waiting, yes]
-            ),
-            new Verb("resume", "Start the members of a suspended cluster", LifecycleCommands.ResumeAsync, waiting),
-            new Verb("backup", "Take a full backup now", BackupCommands.CreateAsync, waiting),
-            new Verb("backups", "Show the recovery window and the StoreBackups", BackupCommands.ListAsync, [name]),
-            new Verb(
-                "restore",
-                "Restore the cluster in place, by default to the latest state",
-                RestoreCommand.RunAsync,
-                [.. waiting, .. RestoreCommand.Options, yes]
-            ),
-            new Verb(
-                "check",
-                "Validate manifests with a server-side dry run",
-                CheckCommand.RunAsync,
-                [CheckCommand.Filename]
-            ),
-            new Verb(
-                "report",
-                "Collect objects, events and logs for a bug report",
-                ReportCommand.RunAsync,
-                [name, system]
-            ),
-            new Verb(
-                "completion",
-                "Install completion for bash, zsh and fish",
-                Completion.InstallAsync,
-                [Completion.Destination]
-            ),
-        };
+        var root = new RootCommand("Inspect and operate StoreClusters.");
         foreach (var option in ConnectionOptions.All)
             root.Add(option);
+        var (name, yes, system) = (Invocation.Name, Invocation.Yes, ConnectionOptions.OperatorNamespace);
+        var (member, leader, etcdctl) = (MemberCommands.Replaced, MemberCommands.Target, EtcdctlCommand.Arguments);
+        Symbol[] waits = [name, Progress.Wait, Progress.Timeout];
+        Symbol[] connects = [name, MemberTunnel.Member];
+        Add("status", "Show the members and what needs attention", StatusCommand.RunAsync, [name, system]);
+        Add("etcdctl", "Run etcdctl with the cluster's credentials", EtcdctlCommand.RunAsync, [.. connects, etcdctl]);
+        Add("console", "Open the store's web console in a browser", ConsoleCommand.RunAsync, connects);
+        Add("restart", "Restart the members one at a time", LifecycleCommands.RestartAsync, waits);
+        Add("replace-member", "Replace a member and its volume", MemberCommands.ReplaceAsync, [.. waits, member, yes]);
+        Add("transfer-leader", "Make another member the leader", MemberCommands.TransferAsync, [.. waits, leader]);
+        Add("suspend", "Stop all members and keep the data", LifecycleCommands.SuspendAsync, [.. waits, yes]);
+        Add("resume", "Start the members of a suspended cluster", LifecycleCommands.ResumeAsync, waits);
+        Add("backup", "Take a full backup now", BackupCommands.CreateAsync, waits);
+        Add("backups", "Show the recovery window and the StoreBackups", BackupCommands.ListAsync, [name]);
+        Add("restore", "Restore a backup in place", RestoreCommand.RunAsync, [.. waits, .. RestoreCommand.Flags, yes]);
+        Add("check", "Validate manifests with a server-side dry run", CheckCommand.RunAsync, [CheckCommand.Filename]);
+        Add("report", "Collect objects, events and logs for a bug report", ReportCommand.RunAsync, [name, system]);
+        Add("completion", "Set up completion in bash, zsh and fish", Completion.InstallAsync, [Completion.Destination]);
         return root.Parse(arguments, Syntax);
+
+        void Add(string verb, string description, Func<Invocation, Task> run, Symbol[] symbols)
+        {
+            var command = new Command(verb, description);
+            symbols.OfType<Argument>().ToList().ForEach(command.Add);
+            symbols.OfType<Option>().ToList().ForEach(command.Add);
+            command.SetAction((parsed, cancellation) => new Invocation(parsed, cancellation).RunAsync(run));
+            root.Add(command);
+        }
     }
 
     static async Task<int> Main(string[] arguments)
@@ -82,7 +50,7 @@ static class Plugin
         if (parsed.Errors is [var error, ..])
         {
             var problem = parsed.UnmatchedTokens is [var unknown, ..] ? $"unknown argument {unknown}." : error.Message;
-            var verb = parsed.CommandResult.Command is Verb known ? $"{known.Name} " : "";
+            var verb = parsed.CommandResult.Command is RootCommand ? "" : $"{parsed.CommandResult.Command.Name} ";
             Terminal.Note($"error: {problem} See kubectl storecluster {verb}--help");
             return 2;
         }

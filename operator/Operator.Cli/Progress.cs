@@ -63,7 +63,8 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
             var message = progress.Message ?? "waiting for the operator";
             if (message != shown)
                 Terminal.Note($"{elapsed.Elapsed.TotalSeconds, 4:0}s  {shown = message}");
-            if (Core.Conditions.Find(progress.Conditions, ConditionTypes.Stalled) is not { Status: "True" } stalled)
+            var stalled = Core.Conditions.Find(progress.Conditions, ConditionTypes.Stalled);
+            if (stalled is not { Status: "True" } || stalled.ObservedGeneration != current!.Generation())
                 stalledFor.Restart();
             else if (stalledFor.Elapsed >= StalledGrace)
                 throw new PluginException($"{item.Kind} {item.Name()} is stalled: {stalled.Message}");

@@ -77,7 +77,7 @@ static class Completion
             null => command.Subcommands.Select(verb => verb.Name),
             _ => [],
         };
-        return names.Where(ObjectName.IsValid);
+        return names.Where(Kubectl.IsName);
     }
 
     static async Task<IEnumerable<string>> NamesAsync<T>(Kubectl kubectl) =>

@@ -4,13 +4,13 @@ namespace Operator.Cli;
 /// cluster's credentials nor a connection to a member.</summary>
 static class MemberCommands
 {
-    public static readonly Argument<string> Replaced = ObjectName.Argument("MEMBER", "The member to replace");
+    public static readonly Argument<string> Replaced = new("MEMBER") { Description = "The member to replace" };
 
-    public static readonly Argument<string> Target = ObjectName.Argument(
-        "MEMBER",
-        "The new leader. By default, any ready follower",
-        optional: true
-    );
+    public static readonly Argument<string> Target = new("MEMBER")
+    {
+        Description = "The new leader. By default, any ready follower",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
 
     public static async Task ReplaceAsync(Invocation run)
     {
@@ -37,17 +37,12 @@ static class MemberCommands
         var cluster = await run.ActiveClusterAsync();
         var (target, term) = (ChooseLeader(cluster, run.Parsed.GetValue(Target)), cluster.Status!.Term ?? 0);
         await run.Kubectl.AnnotateAsync(cluster, Annotations.TransferLeader, LeaderTransfer.Request(target, term));
-        await Progress.FollowAsync(run, cluster, $"transferring leadership to {target}", now => now.Status switch
-            {
-                { Leader: var leader } when leader == target => new(Done: true, $"{target} is the leader."),
-                { Leader: { } other } when now.Status.Term > term => throw new PluginException(
-                    $"{other} won an election in the meantime; try again"
-                ),
-                _ => new(
-                    Done: false,
-                    now.Status?.Blocked?.FirstOrDefault(one => one.Rule == RuleId.TransferLeader)?.Message
-                ),
-            });
+        await Progress.FollowAsync(run, cluster, $"transferring leadership to {target}", now =>
+        {
+            if (now.Status is { Leader: { } elected } && elected != target && now.Status.Term > term)
+                throw new PluginException($"{elected} won an election in the meantime; try again");
+            return new(now.Status?.Leader == target, $"The leader is {now.Status?.Leader ?? "being elected"}.");
+        });
     }
 
     static string ChooseLeader(StoreCluster cluster, string? wanted)

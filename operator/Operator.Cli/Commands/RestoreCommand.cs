@@ -30,7 +30,7 @@ static class RestoreCommand
         DefaultValueFactory = _ => StoreRestoreSpec.Required,
     };
 
-    public static readonly Option[] Options = [Time, Revision, Backup, ClusterId, Member, SafetyBackup];
+    public static readonly Option[] Flags = [Time, Revision, Backup, ClusterId, Member, SafetyBackup];
 
     public static async Task RunAsync(Invocation run)
     {

@@ -60,7 +60,7 @@ static class StatusCommand
     static async Task<string?> StalenessAsync(Invocation run, StoreCluster cluster)
     {
         var trusted = run.Parsed.GetRequiredValue(ConnectionOptions.OperatorNamespace);
-        if (cluster.Status?.Operator?.Split('/') is [var home, var name] && home == trusted && ObjectName.IsValid(name))
+        if (cluster.Status?.Operator?.Split('/') is [var home, var name] && home == trusted && Kubectl.IsName(name))
         {
             // Not every user may read it.
             var (lease, error) = await run.Kubectl.In(trusted).FindAsync<V1Lease>(name);

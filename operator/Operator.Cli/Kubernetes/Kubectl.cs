@@ -21,8 +21,7 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
     public async Task<T> GetAsync<T>(string name, string hint = "") =>
         Parse<T>(await RunAsync(["get", Reference<T>(name), "--output=json"], hint: hint));
 
-    public async Task<List<T>> ListAsync<T>(string selector = "") =>
-        [.. (await ListJsonAsync(Resource<T>(), selector)).Select(Read<T>)];
+    public async Task<List<T>> ListAsync<T>() => [.. (await ListJsonAsync(Resource<T>())).Select(Read<T>)];
 
     public async Task<List<JsonNode>> ListJsonAsync(string resources, string selector = "") =>
         Items(await RunAsync(["get", resources, $"--selector={selector}", "--output=json"]));
@@ -114,7 +113,13 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
             var single => [single],
         };
 
-    public static string Reference<T>(string name) => $"{Resource<T>()}/{ObjectName.Checked(name)}";
+    /// <summary>Names become arguments of kubectl and file names, so none may look like a flag or a path.</summary>
+    public static bool IsName(string name) =>
+        name is [not ('-' or '.'), ..]
+        && name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-' or '.');
+
+    public static string Reference<T>(string name) =>
+        IsName(name) ? $"{Resource<T>()}/{name}" : throw new PluginException($"\"{name}\" is not a valid name");
 
     /// <summary>With its group, so that no other API's resource of the same name is chosen.</summary>
     public static string Resource<T>() =>

@@ -82,7 +82,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     public async Task A_command_line_with_a_mistake_sends_no_request(string arguments, string error)
     {
         var result = await plugin.RunAsync(arguments);
-        Assert.Equal((2, "", ""), (result.ExitCode, result.Output, plugin.Calls));
+        Assert.Equal((true, "", ""), (result.ExitCode != 0, result.Output, plugin.Calls));
         Assert.Contains(error, result.Error, StringComparison.Ordinal);
     }
 
@@ -192,7 +192,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         var transfer = plugin.RunAsync("transfer-leader orders");
         await UntilAnnotatedAsync(Annotations.TransferLeader, "orders-2@5");
         await SetStatusAsync(new { leader = "orders-2", term = 6 });
-        Assert.EndsWith("orders-2 is the leader.\n", (await transfer).Output, StringComparison.Ordinal);
+        Assert.EndsWith("The leader is orders-2.\n", (await transfer).Output, StringComparison.Ordinal);
     }
 
     [Theory]
