@@ -5,12 +5,12 @@ static class AvailableCondition
 {
     public static ConditionValue Judge(Diagnosis diagnosis)
     {
-        if (diagnosis.View.Auth?.Enabled == false && diagnosis.View.Pods.Any(pod => MemberAuth.IsRequired(pod.Spec)))
-            return new(
-                "False",
-                Reason.EnablingAuth,
-                "members reject clients until authentication is on; see AuthReady"
-            );
+        if (
+            diagnosis.View.Auth?.Enabled == false
+            && diagnosis.View.Pods.Any(pod => MemberAuth.IsRequired(pod.Spec))
+            && AuthReadyCondition.Judge(diagnosis) is { } auth
+        )
+            return new("False", auth.Reason, $"members reject clients until authentication is on: {auth.Message}");
         if (diagnosis.View.Membership is not null && ClientService.Outage(diagnosis.View) is { } outage)
             return new ConditionValue("False", Reason.NoEndpoints, outage);
         if (diagnosis.View.Membership is not null)
