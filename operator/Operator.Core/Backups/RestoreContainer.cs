@@ -49,7 +49,7 @@ static class RestoreContainer
             ],
             // Its last line is what status says.
             TerminationMessagePolicy = "FallbackToLogsOnError",
-            Resources = ContainerResources.Store(cluster.Spec),
+            Resources = ContainerResources.Store(cluster.Spec, Name),
             SecurityContext = MemberStatefulSet.Restricted(),
             VolumeMounts = [new V1VolumeMount { Name = "data", MountPath = "/data" }, .. mounts.Mounts],
         };

@@ -15,8 +15,13 @@ public static class ContainerResources
         DefaultMemoryLimit = 512 * MiB;
 
     /// <summary>Also for the restore and migrate init containers, which then add nothing to the pod's total.</summary>
-    public static V1ResourceRequirements Store(StoreClusterSpec spec) =>
-        Build(spec.Resources, (Cpu, new("100m"), new("1")), (Memory, new("256Mi"), Bytes(DefaultMemoryLimit)));
+    public static V1ResourceRequirements Store(StoreClusterSpec spec, string container = MemberStatefulSet.Store) =>
+        Build(
+            spec.Resources,
+            OfTemplate(spec, container) ?? OfTemplate(spec, MemberStatefulSet.Store),
+            (Cpu, new("100m"), new("1")),
+            (Memory, new("256Mi"), Bytes(DefaultMemoryLimit))
+        );
 
     /// <summary>The agent follows the store. A CPU request keeps backups going on a busy node. It needs the store's
     /// memory limit to verify a restore, and always has one so that it cannot exhaust the node.</summary>
@@ -30,6 +35,7 @@ public static class ContainerResources
             ?? Math.Max(Amount(store.Requests, Memory) ?? 0, DefaultMemoryLimit);
         return Build(
             spec.Backup!.Resources,
+            OfTemplate(spec, AgentContainer.Name),
             (Cpu, Cores((Amount(store.Requests, Cpu) ?? cpuLimit) / 10)!, Cores(cpuLimit / 4)),
             (Memory, Bytes(Math.Min(64 * MiB, memoryLimit)), Bytes(memoryLimit))
         );
@@ -44,12 +50,23 @@ public static class ContainerResources
                 : ""
         );
 
+    /// <summary>These also displace defaults: a request in spec.podTemplate may exceed a default limit.</summary>
+    static V1ResourceRequirements? OfTemplate(StoreClusterSpec spec, string container) =>
+        (spec.PodTemplate?.Spec?.Containers ?? [])
+            .Concat(spec.PodTemplate?.Spec?.InitContainers ?? [])
+            .FirstOrDefault(entry => entry.Name == container)
+            ?.Resources;
+
     static V1ResourceRequirements Build(
         ResourcesSpec? spec,
+        V1ResourceRequirements? template,
         params (string Name, ResourceQuantity Request, ResourceQuantity? Limit)[] defaults
     )
     {
-        var (requests, limits) = (Quantities(spec?.Requests), Quantities(spec?.Limits));
+        var (requests, limits) = (
+            Quantities(spec?.Requests, template?.Requests),
+            Quantities(spec?.Limits, template?.Limits)
+        );
         foreach (var (name, request, limit) in defaults)
             if (!limits.ContainsKey(name) && requests.TryAdd(name, request) && limit is not null)
                 limits[name] = limit;
@@ -60,11 +77,19 @@ public static class ContainerResources
         };
     }
 
-    static SortedDictionary<string, ResourceQuantity> Quantities(IReadOnlyDictionary<string, Quantity>? list) =>
-        new(
-            list?.ToDictionary(pair => pair.Key, pair => pair.Value.ToResourceQuantity()) ?? [],
+    static SortedDictionary<string, ResourceQuantity> Quantities(
+        IReadOnlyDictionary<string, Quantity>? spec,
+        IDictionary<string, ResourceQuantity>? template
+    )
+    {
+        var quantities = new SortedDictionary<string, ResourceQuantity>(
+            template?.ToDictionary() ?? [],
             StringComparer.Ordinal
         );
+        foreach (var (name, quantity) in spec?.ToList() ?? [])
+            quantities.TryAdd(name, quantity.ToResourceQuantity());
+        return quantities;
+    }
 
     static ResourceQuantity Bytes(decimal bytes) => new($"{(long)(bytes / 1024)}Ki");
 

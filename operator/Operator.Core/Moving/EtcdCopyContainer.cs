@@ -54,7 +54,7 @@ public static class EtcdCopyContainer
                 FieldVariable.Of("POD_UID", "metadata.uid"),
             ],
             TerminationMessagePolicy = "FallbackToLogsOnError",
-            Resources = ContainerResources.Store(cluster.Spec),
+            Resources = ContainerResources.Store(cluster.Spec, Name),
             SecurityContext = MemberStatefulSet.Restricted(),
             VolumeMounts =
             [

@@ -71,6 +71,18 @@ public sealed class PodTests
         Assert.Equal(plain.LivenessProbe.PeriodSeconds, store.LivenessProbe.PeriodSeconds);
     }
 
+    [Theory]
+    [InlineData("containers", "store")]
+    [InlineData("containers", "backup-agent")]
+    [InlineData("initContainers", "restore")]
+    public void A_request_in_the_template_does_not_collide_with_a_default_limit(string list, string name)
+    {
+        var pod = Pod($"{list}: [{{name: {name}, resources: {{requests: {{memory: 2Gi}} }} }}]", WithBackups);
+        var resources = pod.Containers.Concat(pod.InitContainers).Single(one => one.Name == name).Resources;
+        Assert.Equal("2Gi", resources.Requests["memory"].ToString());
+        Assert.Equal(["cpu"], resources.Limits.Keys);
+    }
+
     [Fact]
     public void An_entry_for_a_container_of_the_operator_applies_only_while_the_pod_has_it()
     {
