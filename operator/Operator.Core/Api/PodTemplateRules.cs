@@ -6,7 +6,7 @@ namespace Operator.Core;
 /// the pod is created; <see cref="PodTrial"/> asks it before a member is stopped.</summary>
 static class PodTemplateRules
 {
-    /// <summary>The negation of <see cref="Labels.IsOurs"/>, for a map of labels or annotations.</summary>
+    /// <summary>For labels and annotations: excludes the keys by which the operator finds its objects.</summary>
     public const string UserKeys =
         "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name',"
         + " 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))";

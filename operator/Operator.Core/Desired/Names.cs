@@ -137,11 +137,6 @@ public static class Labels
     public const string Operator = "store-operator";
     public const string ManagedByOperator = $"{ManagedBy}={Operator}";
 
-    /// <summary>Keys that users may not set: what the operator finds its objects by.</summary>
-    public static bool IsOurs(string key) =>
-        key.StartsWith("storecluster.io/", StringComparison.Ordinal)
-        || key is ManagedBy or "app.kubernetes.io/name" or "app.kubernetes.io/instance";
-
     public static Dictionary<string, string> OfCluster(string cluster) =>
         new()
         {

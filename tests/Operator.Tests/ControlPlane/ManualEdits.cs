@@ -79,7 +79,10 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
         var content = new JsonObject { ["metadata"] = new JsonObject { ["labels"] = labels } };
         if (IsTemplated)
         {
-            Remove(labels, key => !Core.Labels.IsOurs(key));
+            Remove(labels, key =>
+                !key.StartsWith("storecluster.io/", StringComparison.Ordinal)
+                && !Core.Labels.OfCluster("").ContainsKey(key)
+            );
             return content;
         }
 
