@@ -59,7 +59,11 @@ static class ObjectReader
         where T : class
     {
         var read = ReadAsItIs<T>(item);
-        if (!IsCustom<T>() || read.Object is not IKubernetesObject<V1ObjectMeta> own)
+        if (read.Object is not IKubernetesObject<V1ObjectMeta> own)
+            return read;
+        // The items of a list have no kind.
+        own.Kind ??= ResourceKind.Of<T>().Kind;
+        if (!IsCustom<T>())
             return read;
         own.Metadata = Kept(own.Metadata);
         return own is StoreCluster cluster

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
@@ -12,7 +13,13 @@ sealed class ChildWriter(KubeApi api, EventRecorder events)
     /// <summary>Controllers update the status of these objects at any time.</summary>
     const int Attempts = 5;
 
+    /// <summary>This many identical corrections in a row, each within <see cref="Window"/>, are a loop.</summary>
+    const int RepeatsMost = 5;
+
+    static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
+
     readonly ObjectWriter writer = new(api);
+    readonly ConcurrentDictionary<(string Kind, ObjectKey Key), (string Found, int Count, DateTime At)> repeats = new();
 
     /// <param name="cache">Null for a kind that is not watched.</param>
     public async Task<string?> WriteAsync<T>(
@@ -44,7 +51,12 @@ sealed class ChildWriter(KubeApi api, EventRecorder events)
             cache?.Upsert(stored);
             if (live is not null && Drift.IsOn(live) && Drift.Fields(live, stored) is [_, ..] fields)
                 Report(view, rendered.Kind, key.Name, fields);
-            return isUnseen ? null : await RecordAsync(stored, cache, cancellation);
+            var (recorded, unrecorded) = isUnseen
+                ? (ApiResult<T>)stored
+                : await RecordAsync(stored, cache, cancellation);
+            if (recorded is null || live is null)
+                return ObjectWriter.Words(unrecorded);
+            return Loop(view, rendered.Kind, key.Name, Drift.IsOn(recorded) ? "unstable" : Drift.Checksum(live));
         }
     }
 
@@ -89,19 +101,30 @@ sealed class ChildWriter(KubeApi api, EventRecorder events)
         return new Fields(patch.Select(field => KeyValuePair.Create(field.Key, (object?)field.Value)));
     }
 
-    async Task<string?> RecordAsync<T>(T stored, ObjectCache<T>? cache, CancellationToken cancellation)
+    async Task<ApiResult<T>> RecordAsync<T>(T stored, ObjectCache<T>? cache, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         if (!Drift.IsOn(stored))
-            return null;
+            return stored;
         var checksum = Fields.Annotation(stored.Uid(), Annotations.Checksum, Drift.Checksum(stored));
-        var (recorded, error) = await api.MergePatchAsync<T>(ObjectCache<T>.KeyOf(stored), checksum, cancellation);
-        if (recorded is null)
-            return ObjectWriter.Words(error);
-        cache?.Upsert(recorded);
-        return Drift.IsOn(recorded)
-            ? $"a webhook or controller changes {stored.Kind} {stored.Name()} again after every write; exclude the"
-                + " object from it"
-            : null;
+        var answer = await api.MergePatchAsync<T>(ObjectCache<T>.KeyOf(stored), checksum, cancellation);
+        if (answer.Value is { } recorded)
+            cache?.Upsert(recorded);
+        return answer;
+    }
+
+    /// <summary>Counts a write. A loop with another controller is an error, so that it is reported and retried with
+    /// backoff.</summary>
+    /// <param name="found">Identifies the change that the write corrected.</param>
+    public string? Loop(ClusterView view, string kind, string name, string found)
+    {
+        foreach (var old in repeats.Where(entry => view.ObservedAt - entry.Value.At > Window))
+            repeats.TryRemove(old);
+        var key = (kind, ObjectWriter.Key(view, name));
+        var count = repeats.TryGetValue(key, out var last) && last.Found == found ? last.Count + 1 : 1;
+        repeats[key] = (found, count, view.ObservedAt);
+        return count < RepeatsMost
+            ? null
+            : $"a controller or webhook changes {kind} {name} again after every correction; exclude the object from it";
     }
 }

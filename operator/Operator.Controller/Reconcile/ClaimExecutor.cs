@@ -83,7 +83,6 @@ sealed class ClaimExecutor(KubeApi api, Caches caches)
         var metadata = new Fields
         {
             ["resourceVersion"] = judged.ResourceVersion,
-            ["labels"] = Labels.OtherTools.ToDictionary(label => label, _ => (string?)null),
             ["annotations"] = mark.Mark.ToAnnotations(),
         };
         return PatchAsync(view, mark.Claim, new Fields { ["metadata"] = metadata }, cancellation);

@@ -35,10 +35,13 @@ sealed class ObjectExecutor(KubeApi api, Caches caches, EventRecorder events)
             Step.Adopt adopt => AdoptAsync(view, adopt.Child, cancellation),
             Step.DeletePod delete => DeletePodAsync(view, delete, cancellation),
             Step.DeleteStatefulSet delete => DeleteAsync<V1StatefulSet>(delete.Member.ToString(), delete.Uid),
-            Step.DeleteNetworkPolicy delete => DeleteAsync<V1NetworkPolicy>(delete.Policy, delete.Uid),
-            Step.DeleteService delete => DeleteAsync<V1Service>(delete.Service, delete.Uid),
-            Step.DeleteBudget delete => DeleteAsync<V1PodDisruptionBudget>(delete.Budget, delete.Uid),
-            Step.DeleteMonitor delete => DeleteAsync<PodMonitor>(delete.Monitor, delete.Uid),
+            Step.Delete { Child: V1NetworkPolicy policy } => DeleteAsync<V1NetworkPolicy>(policy.Name(), policy.Uid()),
+            Step.Delete { Child: V1Service service } => DeleteAsync<V1Service>(service.Name(), service.Uid()),
+            Step.Delete { Child: V1PodDisruptionBudget pdb } => DeleteAsync<V1PodDisruptionBudget>(
+                pdb.Name(),
+                pdb.Uid()
+            ),
+            Step.Delete { Child: PodMonitor monitor } => DeleteAsync<PodMonitor>(monitor.Name(), monitor.Uid()),
             _ => throw new InvalidOperationException($"{step.GetType().Name} is no step for the executor"),
         };
     }
@@ -152,14 +155,10 @@ sealed class ObjectExecutor(KubeApi api, Caches caches, EventRecorder events)
         };
         var key = ObjectWriter.Key(view, inherit.Name);
         var error = await writer.PatchAsync(key, new Fields { ["metadata"] = metadata }, store, cancellation);
-        if (error is null && inherit.IsDrift)
-            children.Report(
-                view,
-                inherit.Kind,
-                inherit.Name,
-                inherit.Labels.Keys.Select(label => $"metadata.labels.{label}")
-            );
-        return error;
+        if (error is not null || !inherit.IsDrift)
+            return error;
+        children.Report(view, inherit.Kind, inherit.Name, inherit.Labels.Keys.Select(one => $"metadata.labels.{one}"));
+        return children.Loop(view, inherit.Kind, inherit.Name, inherit.Identity());
     }
 
     async Task<string?> AdoptAsync(
@@ -170,7 +169,7 @@ sealed class ObjectExecutor(KubeApi api, Caches caches, EventRecorder events)
     {
         var error = await writer.OwnerGoneAsync(view, cancellation) ?? await TakeBackAsync(view, child, cancellation);
         if (error is null)
-            children.Report(view, child.Kind ?? child.GetType().Name[2..], child.Name(), ["metadata.ownerReferences"]);
+            children.Report(view, child.Kind, child.Name(), ["metadata.ownerReferences"]);
         return error;
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using k8s.Models;
 using Operator.Core;
 
 namespace Operator.Controller;
@@ -34,11 +35,8 @@ sealed class StoreClusterController(
     /// <summary>What the last step was refused with, and since when it has been the same.</summary>
     readonly ConcurrentDictionary<ObjectKey, (string Words, DateTime Since)> errors = new();
 
-    /// <summary>A step that is needed again this soon had no lasting effect.</summary>
-    static readonly TimeSpan Repeated = TimeSpan.FromSeconds(2);
-
     /// <summary>The last successful step of each cluster.</summary>
-    readonly ConcurrentDictionary<ObjectKey, (string Step, DateTime At)> done = new();
+    readonly ConcurrentDictionary<ObjectKey, string> done = new();
 
     /// <summary>Those that others need not wait for.</summary>
     readonly RefusedSteps refused = new();
@@ -122,10 +120,9 @@ sealed class StoreClusterController(
             CertificateEvents.Tell(events, entity, step);
             errors.TryRemove(key, out _);
             refused.Remove(key, step);
-            // The caches do not show its effect yet, or another controller keeps making the same change.
-            var (last, identity) = (done.GetValueOrDefault(key), $"{step.Identity()} {(step as Step.Apply)?.Found}");
-            var again = last.Step == identity && view.ObservedAt - last.At <= Repeated;
-            done[key] = (identity, view.ObservedAt);
+            // The same step again: the caches do not show yet what it did.
+            var again = done.GetValueOrDefault(key) == step.Identity();
+            done[key] = step.Identity();
             if (again && IsPatch(step) && !Planner.IsNeeded(rule, view))
             {
                 var undone = $"{Words(step)} changes nothing: something undoes it, such as an admission webhook";
@@ -204,6 +201,7 @@ sealed class StoreClusterController(
 
     Result Rest(ObjectKey key, Diagnosis diagnosis, Plan plan)
     {
+        done.TryRemove(key, out _);
         var cleared = errors.TryRemove(key, out _);
         if (cleared)
             return Result.After(Soon);
@@ -217,8 +215,8 @@ sealed class StoreClusterController(
     /// <summary>Its answer is in the caches at once, so it is not wanted again unless somebody undoes it.</summary>
     static bool IsPatch(Step step) =>
         step
-            is Step.Apply
-                or Step.Inherit
+            is Step.Apply { Object: V1Secret }
+                or Step.Inherit { IsDrift: false }
                 or Step.MarkClaim
                 or Step.OwnClaim
                 or Step.OwnSecret

@@ -51,21 +51,7 @@ public static class AgentContainer
                 },
             ],
             TerminationMessagePolicy = "FallbackToLogsOnError",
-            Ports =
-            [
-                new V1ContainerPort
-                {
-                    Name = "backup",
-                    ContainerPort = Ports.Agent,
-                    Protocol = "TCP",
-                },
-                new V1ContainerPort
-                {
-                    Name = "backup-control",
-                    ContainerPort = Ports.AgentControl,
-                    Protocol = "TCP",
-                },
-            ],
+            Ports = [Ports.OfContainer("backup", Ports.Agent), Ports.OfContainer("backup-control", Ports.AgentControl)],
             Resources = ContainerResources.Agent(cluster.Spec),
             LivenessProbe = new V1Probe
             {

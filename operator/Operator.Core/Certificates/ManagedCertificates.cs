@@ -113,17 +113,11 @@ public static class ManagedCertificates
     {
         var spec = cluster.Spec.Issuer(wanted.Side).CertManager!;
         var addresses = wanted.Names.Where(CertificateNames.IsAddress).ToList();
-        return AppliedMark.Stamp(
+        return ChildObject.Complete(
             cluster,
             new ManagedCertificate
             {
-                Metadata = new V1ObjectMeta
-                {
-                    Name = wanted.Secret,
-                    NamespaceProperty = cluster.Metadata.NamespaceProperty,
-                    Labels = Labels.OfCluster(cluster.Metadata.Name),
-                    OwnerReferences = [Labels.Owner(cluster)],
-                },
+                Metadata = new V1ObjectMeta { Name = wanted.Secret },
                 Spec = new ManagedCertificateSpec
                 {
                     SecretName = wanted.Secret,

@@ -9,19 +9,15 @@ public static class ClientService
     public static V1Service Build(StoreCluster cluster) => Build(cluster, cluster.Spec.Services.Client);
 
     public static V1Service Build(StoreCluster cluster, ClientServiceSpec spec) =>
-        AppliedMark.Stamp(
+        ChildObject.Complete(
             cluster,
             new V1Service
             {
-                ApiVersion = "v1",
-                Kind = "Service",
                 Metadata = new V1ObjectMeta
                 {
                     Name = Names.ClientService(cluster.Metadata.Name),
-                    NamespaceProperty = cluster.Metadata.NamespaceProperty,
                     Labels = UserLabels.Under(Labels.OfCluster(cluster.Metadata.Name), spec.Labels),
                     Annotations = UserLabels.Of(spec.Annotations),
-                    OwnerReferences = [Labels.Owner(cluster)],
                 },
                 Spec = new V1ServiceSpec
                 {
@@ -31,16 +27,7 @@ public static class ClientService
                     LoadBalancerClass = spec.LoadBalancerClass,
                     ExternalTrafficPolicy = spec.ExternalTrafficPolicy,
                     Selector = Labels.Selector(cluster.Metadata.Name),
-                    Ports =
-                    [
-                        new V1ServicePort
-                        {
-                            Name = "client",
-                            Port = Ports.Client,
-                            TargetPort = "client",
-                            Protocol = "TCP",
-                        },
-                    ],
+                    Ports = [Ports.OfService("client", Ports.Client)],
                 },
             }
         );

@@ -10,19 +10,11 @@ public static class DisruptionBudget
     public static V1PodDisruptionBudget Build(StoreCluster cluster, int voters)
     {
         var counted = Math.Max(cluster.Spec.Replicas, voters);
-        return AppliedMark.Stamp(
+        return ChildObject.Complete(
             cluster,
             new V1PodDisruptionBudget
             {
-                ApiVersion = "policy/v1",
-                Kind = "PodDisruptionBudget",
-                Metadata = new V1ObjectMeta
-                {
-                    Name = Names.Budget(cluster.Metadata.Name),
-                    NamespaceProperty = cluster.Metadata.NamespaceProperty,
-                    Labels = Labels.OfCluster(cluster.Metadata.Name),
-                    OwnerReferences = [Labels.Owner(cluster)],
-                },
+                Metadata = new V1ObjectMeta { Name = Names.Budget(cluster.Metadata.Name) },
                 Spec = new V1PodDisruptionBudgetSpec
                 {
                     MinAvailable = Numbers.Quorum(counted),

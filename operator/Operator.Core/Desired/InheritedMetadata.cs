@@ -5,7 +5,7 @@ namespace Operator.Core;
 
 /// <summary>spec.inheritedMetadata on what the operator makes.</summary>
 /// <remarks>
-/// What is applied has it from the beginning (<see cref="AppliedMark"/>). Volume claims are made by Kubernetes from a
+/// What is applied has it from the beginning (<see cref="ChildObject"/>). Volume claims are made by Kubernetes from a
 /// template that cannot change, and Secrets are written when their contents change: both are patched. An annotation
 /// says what they have inherited, so that it can be taken away again.
 /// </remarks>
@@ -77,12 +77,6 @@ static class InheritedMetadata
         var (labels, annotations) = Missing(view.Spec.InheritedMetadata, item.Metadata);
         if (item is V1Secret && view.Status.ClusterToken is { } token && TokenOn(item.Metadata) != token)
             annotations[Annotations.ClusterToken] = token;
-        if (item is V1PersistentVolumeClaim && item.Metadata.Labels is { } there)
-        {
-            foreach (var label in there.Keys.Where(Labels.IsOfOtherTools))
-                labels[label] = null;
-        }
-
         return labels.Count + annotations.Count == 0
             ? null
             : new Step.Inherit(

@@ -33,16 +33,14 @@ public static class MemberMonitor
                     new MetricRelabeling { SourceLabels = [Cluster], TargetLabel = "cluster" },
                 ],
             };
-        return AppliedMark.Stamp(
+        return ChildObject.Complete(
             cluster,
             new PodMonitor
             {
                 Metadata = new V1ObjectMeta
                 {
                     Name = Names.Monitor(cluster.Metadata.Name),
-                    NamespaceProperty = cluster.Metadata.NamespaceProperty,
                     Labels = UserLabels.Under(Labels.OfCluster(cluster.Metadata.Name), monitoring.Labels),
-                    OwnerReferences = [Labels.Owner(cluster)],
                 },
                 Spec = new PodMonitorSpec
                 {
@@ -76,7 +74,7 @@ public static class MemberMonitor
         if (!wanted)
             return view.Monitor is null
                 ? new Decision.Act(new Step.NoteMonitor(Monitored: null))
-                : new Decision.Act(new Step.DeleteMonitor(view.Monitor.Metadata.Name, view.Monitor.Metadata.Uid));
+                : new Decision.Act(new Step.Delete(view.Monitor));
         return ObjectRules.Keep(Build(view.Cluster), view.Monitor is { } there ? [there] : []) ?? Decision.NothingToDo;
     }
 }

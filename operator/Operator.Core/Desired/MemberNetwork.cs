@@ -18,19 +18,11 @@ public static class MemberNetwork
     {
         var cluster = view.Cluster;
         var members = new V1LabelSelector { MatchLabels = Labels.Selector(cluster.Metadata.Name) };
-        return AppliedMark.Stamp(
+        return ChildObject.Complete(
             cluster,
             new V1NetworkPolicy
             {
-                ApiVersion = "networking.k8s.io/v1",
-                Kind = "NetworkPolicy",
-                Metadata = new V1ObjectMeta
-                {
-                    Name = Names.Network(cluster.Metadata.Name),
-                    NamespaceProperty = cluster.Metadata.NamespaceProperty,
-                    Labels = Labels.OfCluster(cluster.Metadata.Name),
-                    OwnerReferences = [Labels.Owner(cluster)],
-                },
+                Metadata = new V1ObjectMeta { Name = Names.Network(cluster.Metadata.Name) },
                 Spec = new V1NetworkPolicySpec
                 {
                     PodSelector = members,

@@ -65,7 +65,7 @@ static class MemberService
             ) is
             { } left
         )
-            return new Decision.Act(new Step.DeleteService(left.Metadata.Name, left.Metadata.Uid));
+            return new Decision.Act(new Step.Delete(left));
         if (members.Where(member => IsAwaited(view, member)).Cast<MemberName?>().FirstOrDefault() is not { } waiting)
             return Decision.NothingToDo;
         var decline = Awaited(waiting);
@@ -79,34 +79,21 @@ static class MemberService
         var selected = Exposure.IsAllowed(view) ? member.ToString() : "awaiting-authentication";
         var spec = cluster.Spec.Services.Members!;
         var labels = Labels.OfMember(member);
-        return AppliedMark.Stamp(
+        return ChildObject.Complete(
             cluster,
             new V1Service
             {
-                ApiVersion = "v1",
-                Kind = "Service",
                 Metadata = new V1ObjectMeta
                 {
                     Name = NameOf(member),
-                    NamespaceProperty = cluster.Metadata.NamespaceProperty,
                     Labels = UserLabels.Under(labels, spec.Labels),
                     Annotations = UserLabels.Of(spec.Annotations),
-                    OwnerReferences = [Labels.Owner(cluster)],
                 },
                 Spec = new V1ServiceSpec
                 {
                     Type = spec.Type,
                     Selector = new Dictionary<string, string> { [Labels.Member] = selected },
-                    Ports =
-                    [
-                        new V1ServicePort
-                        {
-                            Name = "client",
-                            Port = Ports.Client,
-                            TargetPort = "client",
-                            Protocol = "TCP",
-                        },
-                    ],
+                    Ports = [Ports.OfService("client", Ports.Client)],
                 },
             }
         );

@@ -68,18 +68,14 @@ public static class MemberStatefulSet
         };
         if (cluster.Status?.Epoch is { } epoch)
             annotations[Annotations.Epoch] = epoch.ToString(System.Globalization.CultureInfo.InvariantCulture);
-        return AppliedMark.Stamp(
+        return ChildObject.Complete(
             cluster,
             new V1StatefulSet
             {
-                ApiVersion = "apps/v1",
-                Kind = "StatefulSet",
                 Metadata = new V1ObjectMeta
                 {
                     Name = member.ToString(),
-                    NamespaceProperty = cluster.Metadata.NamespaceProperty,
                     Labels = labels,
-                    OwnerReferences = [Labels.Owner(cluster)],
                     Annotations = annotations,
                 },
                 Spec = new V1StatefulSetSpec
@@ -202,24 +198,9 @@ public static class MemberStatefulSet
             TerminationMessagePolicy = "FallbackToLogsOnError",
             Ports =
             [
-                new V1ContainerPort
-                {
-                    Name = "client",
-                    ContainerPort = Ports.Client,
-                    Protocol = "TCP",
-                },
-                new V1ContainerPort
-                {
-                    Name = "peer",
-                    ContainerPort = Ports.Peer,
-                    Protocol = "TCP",
-                },
-                new V1ContainerPort
-                {
-                    Name = "metrics",
-                    ContainerPort = Ports.Metrics,
-                    Protocol = "TCP",
-                },
+                Ports.OfContainer("client", Ports.Client),
+                Ports.OfContainer("peer", Ports.Peer),
+                Ports.OfContainer("metrics", Ports.Metrics),
             ],
             Resources = ContainerResources.Store(cluster.Spec),
             // Startup: five minutes, for a log to be replayed. Liveness asks only whether the process turns over, never

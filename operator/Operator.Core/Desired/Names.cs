@@ -31,6 +31,24 @@ public static class Ports
 
     /// <summary>Of the backup agent: what it may be asked to do, over mutual TLS.</summary>
     public const int AgentControl = 2386;
+
+    public static V1ContainerPort OfContainer(string name, int port) =>
+        new()
+        {
+            Name = name,
+            ContainerPort = port,
+            Protocol = "TCP",
+        };
+
+    /// <summary>Forwards to the container port of the same name.</summary>
+    public static V1ServicePort OfService(string name, int port) =>
+        new()
+        {
+            Name = name,
+            Port = port,
+            TargetPort = name,
+            Protocol = "TCP",
+        };
 }
 
 public static class Annotations
@@ -87,7 +105,7 @@ public static class Annotations
     /// <summary>On a volume claim: the store's id of the cluster, once it has formed.</summary>
     public const string ClusterId = "storecluster.io/cluster-id";
 
-    /// <summary>On a StoreCluster: confirms that no client depends on the client CA with this key ID any more.</summary>
+    /// <summary>On a StoreCluster: confirms that no client still depends on the client CA with this key ID.</summary>
     public const string ConfirmCARotation = "storecluster.io/confirm-ca-rotation";
 
     /// <summary>On a volume claim: names what the cluster began with; absent when it began empty.</summary>
@@ -149,14 +167,6 @@ public static class Labels
     public static Dictionary<string, string> OfMember(MemberName member) =>
         new(OfCluster(member.Cluster)) { [Member] = member.ToString() };
 
-    /// <summary>On a volume claim, which may outlive its StoreCluster and then has no owner. Argo CD takes
-    /// app.kubernetes.io/instance for the
-    /// name of one of its applications, and prunes what has that name and no owner.</summary>
-    /// <remarks>Earlier operators wrote it.</remarks>
-    public static bool IsOfOtherTools(string key) => OtherTools.Contains(key);
-
-    public static readonly IReadOnlyList<string> OtherTools = ["app.kubernetes.io/instance", "app.kubernetes.io/name"];
-
     const string VeleroRestore = "velero.io/restore-name";
 
     /// <summary>Velero made it anew, with its spec and mostly without its status. What it asked for may have been done,
@@ -174,6 +184,7 @@ public static class Labels
         && labels.TryGetValue(Cluster, out var owner)
         && owner == cluster;
 
+    /// <summary>Without app.kubernetes.io/instance: a PVC may have no owner, and Argo CD would prune it.</summary>
     public static Dictionary<string, string> OfClaim(MemberName member) =>
         new()
         {
@@ -182,7 +193,7 @@ public static class Labels
             [Member] = member.ToString(),
         };
 
-    /// <summary>A Secret that can outlive its StoreCluster omits the same labels as a PVC, for the same reason.</summary>
+    /// <summary>A Secret that can outlive its StoreCluster omits the same labels as a PVC.</summary>
     public static Dictionary<string, string> OfSecret(string cluster, string secret) =>
         SecretRetention.Covers(cluster, secret)
             ? new() { [ManagedBy] = Operator, [Cluster] = cluster }

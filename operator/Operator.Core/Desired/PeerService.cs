@@ -7,19 +7,11 @@ namespace Operator.Core;
 public static class PeerService
 {
     public static V1Service Build(StoreCluster cluster) =>
-        AppliedMark.Stamp(
+        ChildObject.Complete(
             cluster,
             new V1Service
             {
-                ApiVersion = "v1",
-                Kind = "Service",
-                Metadata = new V1ObjectMeta
-                {
-                    Name = Names.PeerService(cluster.Metadata.Name),
-                    NamespaceProperty = cluster.Metadata.NamespaceProperty,
-                    Labels = Labels.OfCluster(cluster.Metadata.Name),
-                    OwnerReferences = [Labels.Owner(cluster)],
-                },
+                Metadata = new V1ObjectMeta { Name = Names.PeerService(cluster.Metadata.Name) },
                 Spec = new V1ServiceSpec
                 {
                     ClusterIP = "None",
@@ -27,27 +19,9 @@ public static class PeerService
                     Selector = Labels.Selector(cluster.Metadata.Name),
                     Ports =
                     [
-                        new V1ServicePort
-                        {
-                            Name = "client",
-                            Port = Ports.Client,
-                            TargetPort = "client",
-                            Protocol = "TCP",
-                        },
-                        new V1ServicePort
-                        {
-                            Name = "peer",
-                            Port = Ports.Peer,
-                            TargetPort = "peer",
-                            Protocol = "TCP",
-                        },
-                        new V1ServicePort
-                        {
-                            Name = "metrics",
-                            Port = Ports.Metrics,
-                            TargetPort = "metrics",
-                            Protocol = "TCP",
-                        },
+                        Ports.OfService("client", Ports.Client),
+                        Ports.OfService("peer", Ports.Peer),
+                        Ports.OfService("metrics", Ports.Metrics),
                     ],
                 },
             }

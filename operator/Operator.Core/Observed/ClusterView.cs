@@ -226,6 +226,10 @@ public sealed record ClusterView
     public bool Owns(IKubernetesObject<V1ObjectMeta> child) =>
         child.Metadata.OwnerReferences?.Any(owner => owner.Uid == Cluster.Metadata.Uid) == true;
 
+    /// <summary>Its owner reference is intact.</summary>
+    public bool Controls(IKubernetesObject<V1ObjectMeta> child) =>
+        child.GetController() is { BlockOwnerDeletion: true } owner && owner.Uid == Cluster.Metadata.Uid;
+
     /// <summary>Somebody else is its owner: an earlier StoreCluster of this name whose things are being collected, or
     /// anybody.</summary>
     public bool IsOthers(IKubernetesObject<V1ObjectMeta> child) =>

@@ -255,7 +255,7 @@ static class FormationRules
             && PodTrial.Of(view, seed, rendered) is { } tried
         )
             return tried is Decision.Decline refused ? new Decision.Halt(refused.Reason, refused.Message) : tried;
-        if (!AppliedMark.IsCurrent(seed.Set, rendered) || !seed.HasWantedTemplate)
+        if (!ChildObject.IsCurrent(seed.Set, rendered) || !seed.HasWantedTemplate)
             return new Decision.Act(new Step.Apply(rendered));
         if (seed is { Outdated: true, Ready: false, Pod: { Metadata.DeletionTimestamp: null } pod })
             return new Decision.Act(

@@ -24,14 +24,9 @@ static class ObjectRules
         var view = diagnosis.View;
         if (view.Neighbours is not { } neighbours)
             return Decision.NothingToDo;
-        if (view.Spec.Network.Policy != NetworkSpec.None)
-            return Keep(MemberNetwork.Build(view, neighbours), view.NetworkPolicies) ?? Decision.NothingToDo;
-        var unwanted = view.NetworkPolicies.FirstOrDefault(policy =>
-            policy.Metadata is { DeletionTimestamp: null } metadata && metadata.Name == Names.Network(view.Name)
-        );
-        return unwanted is null
-            ? Decision.NothingToDo
-            : new Decision.Act(new Step.DeleteNetworkPolicy(unwanted.Metadata.Name, unwanted.Metadata.Uid));
+        return view.Spec.Network.Policy == NetworkSpec.None
+            ? Remove(view.NetworkPolicies, Names.Network(view.Name))
+            : Keep(MemberNetwork.Build(view, neighbours), view.NetworkPolicies) ?? Decision.NothingToDo;
     }
 
     public static Decision Budget(Diagnosis diagnosis)
@@ -43,15 +38,12 @@ static class ObjectRules
                 ?? Decision.NothingToDo;
     }
 
-    internal static Decision RemoveBudget(ClusterView view)
-    {
-        var unwanted = view.Budgets.FirstOrDefault(budget =>
-            budget.Metadata is { DeletionTimestamp: null } metadata && metadata.Name == Names.Budget(view.Name)
-        );
-        return unwanted is null
-            ? Decision.NothingToDo
-            : new Decision.Act(new Step.DeleteBudget(unwanted.Metadata.Name, unwanted.Metadata.Uid));
-    }
+    internal static Decision RemoveBudget(ClusterView view) => Remove(view.Budgets, Names.Budget(view.Name));
+
+    static Decision Remove(IEnumerable<IKubernetesObject<V1ObjectMeta>> live, string name) =>
+        live.FirstOrDefault(item => item.Name() == name && item.Metadata.DeletionTimestamp is null) is { } unwanted
+            ? new Decision.Act(new Step.Delete(unwanted))
+            : Decision.NothingToDo;
 
     /// <summary>Restarts no pod. A template that needs a restart waits for the member's turn
     /// (<see cref="TemplateTurn"/>).</summary>
@@ -164,7 +156,7 @@ static class ObjectRules
                 diagnosis
                     .Members.Select(member => member.Claim)
                     .OfType<V1PersistentVolumeClaim>()
-                    .Where(claim => claim.Metadata.DeletionTimestamp is null && !view.Owns(claim))
+                    .Where(claim => claim.Metadata.DeletionTimestamp is null && !view.Controls(claim))
                     .Select(claim => new Step.OwnClaim(claim.Metadata.Name, claim.Metadata.Uid, Owned: true))
                     .Concat(SecretRetention.Changes(view, owned: true))
             ) ?? Decision.NothingToDo
@@ -239,8 +231,8 @@ static class ObjectRules
         where T : IKubernetesObject<V1ObjectMeta>
     {
         var there = live.FirstOrDefault(item => item.Metadata.Name == rendered.Metadata.Name);
-        return there is not null && AppliedMark.IsCurrent(there, rendered)
+        return there is not null && ChildObject.IsCurrent(there, rendered)
             ? null
-            : new Decision.Act(new Step.Apply(rendered) { Found = there is null ? null : Drift.Checksum(there) });
+            : new Decision.Act(new Step.Apply(rendered));
     }
 }

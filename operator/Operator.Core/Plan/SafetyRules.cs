@@ -132,8 +132,11 @@ static class SafetyRules
     public static Decision Orphans(Diagnosis diagnosis) => Adopt(diagnosis.View, Children(diagnosis.View));
 
     static Decision Adopt(ClusterView view, IEnumerable<IKubernetesObject<V1ObjectMeta>> children) =>
-        view.First(children.Where(child => FormerData.IsOrphan(view, child)).Select(child => new Step.Adopt(child)))
-        ?? Decision.NothingToDo;
+        view.First(
+            children
+                .Where(child => FormerData.IsOrphan(view, child) || (view.Owns(child) && !view.Controls(child)))
+                .Select(child => new Step.Adopt(child))
+        ) ?? Decision.NothingToDo;
 
     static IEnumerable<IKubernetesObject<V1ObjectMeta>> Children(ClusterView view) =>
         view

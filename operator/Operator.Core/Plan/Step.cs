@@ -255,13 +255,8 @@ public abstract partial record Step
             };
     }
 
-    public sealed record DeleteMonitor(string Monitor, string Uid) : Step;
-
     public sealed record Apply(IKubernetesObject<V1ObjectMeta> Object) : Step
     {
-        /// <summary>The checksum of the object that it replaces; null if there is none.</summary>
-        public string? Found { get; init; }
-
         /// <summary>A Secret's annotations say when it was made, and that is another time in each pass.</summary>
         public override string Identity() =>
             $"Apply {Object.Kind} {Object.Metadata.Name}"
@@ -296,11 +291,13 @@ public abstract partial record Step
 
     public sealed record DeleteStatefulSet(MemberName Member, string Uid) : Step;
 
-    public sealed record DeleteService(string Service, string Uid) : Step;
+    /// <summary>Deletes a child object that holds no data.</summary>
+    public sealed record Delete(IKubernetesObject<V1ObjectMeta> Child) : Step
+    {
+        public override string Identity() => $"Delete {Child.Uid()}";
 
-    public sealed record DeleteBudget(string Budget, string Uid) : Step;
-
-    public sealed record DeleteNetworkPolicy(string Policy, string Uid) : Step;
+        public override string ToString() => $"Delete {Child.Kind} {Child.Name()}";
+    }
 
     /// <summary>Labels and annotations of a Secret, volume claim or pod that come from the StoreCluster, or are the
     /// operator's own and were lost; null takes one away.</summary>

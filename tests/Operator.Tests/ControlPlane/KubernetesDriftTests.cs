@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -15,6 +16,9 @@ namespace Operator.Tests;
 public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutputHelper output)
 {
     const string Unschedulable = """ "podTemplate": {"spec": {"nodeSelector": {"kubernetes.io/hostname": "none"}}} """;
+
+    /// <summary>Fields of which the API server accepted no change.</summary>
+    readonly List<string> unchanged = [];
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -63,6 +67,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
         await RequireNoWritesAfterRestartAsync();
         await DeleteAsync("issued");
         await DeleteAsync("edited");
+        Assert.Equal("", string.Join(' ', unchanged.Where(field => !Immutable().IsMatch(field))));
     }
 
     [Fact]
@@ -129,9 +134,9 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
         foreach (var item in (await plane.Api.ListAsync<T>(plane.Namespace, selector, null, Stop)).Value!.Items)
         {
             var edits = Edits<T>(cluster, item.Name());
-            var unchanged = await edits.OfEveryFieldAsync();
-            output.WriteLine($"{typeof(T).Name} {item.Name()}: {edits.Reverted} edits reverted");
-            Assert.Equal([], unchanged.Where(field => !Immutable().IsMatch(field)));
+            var took = Stopwatch.StartNew();
+            unchanged.AddRange((await edits.OfEveryFieldAsync()).Select(field => item.Name() + field));
+            output.WriteLine($"{typeof(T).Name} {item.Name()}: {edits.Reverted} edits reverted in {took.Elapsed}");
             reverted += edits.Reverted;
         }
 
@@ -228,7 +233,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
 
     /// <summary>Fields that Kubernetes does not let anyone change on their own.</summary>
     [GeneratedRegex(
-        "^/spec/(selector/matchLabels|volumeClaimTemplates|serviceName|podManagementPolicy)"
+        "-peers/spec/type$|-1/spec/(selector/matchLabels|volumeClaimTemplates|serviceName|podManagementPolicy)"
             + "|/template/metadata/labels/storecluster.io~1member$|/(restartPolicy|successThreshold|apiVersion)$"
     )]
     private static partial Regex Immutable();

@@ -123,7 +123,7 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
     static IEnumerable<JsonNode> OtherValues(JsonValue value) =>
         value.GetValueKind() switch
         {
-            JsonValueKind.Number => [(long)value + 1, (long)value - 1],
+            JsonValueKind.Number => [(long)value + 1, (long)value - 1, (long)value + 100],
             JsonValueKind.String => Alternatives.Prepend($"{(string)value!}x").Select(text => (JsonNode)text),
             _ => [!(bool)value],
         };

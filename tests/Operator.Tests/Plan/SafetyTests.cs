@@ -21,7 +21,7 @@ public sealed class SafetyTests
 
     [Fact]
     public void A_budget_that_is_no_longer_wanted_goes() =>
-        Assert.IsType<Step.DeleteBudget>(
+        Assert.IsType<Step.Delete>(
             new World()
                 .Formed(3)
                 .Spec(spec => spec with { Disruption = new DisruptionSpec { Budget = DisruptionSpec.None } })

@@ -3,14 +3,19 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>The annotations that show whether a child object has to be written: because the operator now renders it
-/// differently, or because of <see cref="Drift"/>.</summary>
-static class AppliedMark
+/// <summary>What all child objects have in common, including the annotations that show whether one has to be written:
+/// because the operator now renders it differently, or because of <see cref="Drift"/>.</summary>
+static class ChildObject
 {
     /// <remarks>The cluster token identifies an object that has lost its owner (<see cref="FormerData"/>).</remarks>
-    public static T Stamp<T>(StoreCluster cluster, T rendered)
+    public static T Complete<T>(StoreCluster cluster, T rendered)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
+        if (rendered.Kind is null)
+            rendered.Initialize();
+        rendered.Metadata.NamespaceProperty = cluster.Namespace();
+        rendered.Metadata.OwnerReferences = [Labels.Owner(cluster)];
+        rendered.Metadata.Labels ??= Labels.OfCluster(cluster.Name());
         InheritedMetadata.Give(cluster.Spec, rendered.Metadata);
         if (cluster.Status?.ClusterToken is { } token)
             rendered.SetAnnotation(Annotations.ClusterToken, token);
