@@ -19,6 +19,9 @@ static class CelRules
     /// alone.</param>
     public static IEnumerable<string> Errors(JsonObject schema, JsonNode? value, JsonNode? old, string path)
     {
+        // Plain gives an empty object a placeholder key, which the rules for the keys of a map would reject.
+        if (value is JsonObject { Count: 0 } && schema.ContainsKey("additionalProperties"))
+            yield break;
         foreach (var rule in schema["x-kubernetes-validations"] as JsonArray ?? [])
         {
             var text = (string)rule!["rule"]!;

@@ -38,6 +38,16 @@ public sealed class SpecValidationTests
         );
     }
 
+    [Theory]
+    [InlineData("prefix: etcd", "prefix: /etcd/")]
+    [InlineData("endpoint: 'https://minio.example'", "endpoint: 'https://minio.example/'")]
+    [InlineData("pathStyle: false", "prefix: '', endpoint: '', region: ''")]
+    public void Slashes_and_empty_strings_in_a_backup_target_do_not_reach_the_agent(string plain, string written) =>
+        Assert.Equal(
+            Render($"backup: {{ target: {{ s3: {{ bucket: backups, {plain} }} }} }}"),
+            Render($"backup: {{ target: {{ s3: {{ bucket: backups, {written} }} }} }}")
+        );
+
     [Fact]
     public void An_option_of_the_store_restarts_members() =>
         Assert.NotEqual(Render("{}"), Render("server: { maxTxnOps: 256 }"));

@@ -1,0 +1,45 @@
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>spec.storage.volumeAttributesClassName, and the empty storageClassName.</summary>
+public sealed class VolumeAttributesTests
+{
+    [Fact]
+    public void A_new_class_is_set_on_existing_PVCs_in_place_and_stays_when_the_field_is_removed()
+    {
+        using var simulation = new Simulation();
+        Settle(simulation, new StorageSpec { VolumeAttributesClassName = "standard" });
+        Assert.Equal(["standard", "standard", "standard"], OfClaims(simulation, "volumeAttributesClassName"));
+        var pods = PodUids(simulation);
+
+        Settle(simulation, new StorageSpec { VolumeAttributesClassName = "fast" });
+        Assert.Equal(["fast", "fast", "fast"], OfClaims(simulation, "volumeAttributesClassName"));
+        Settle(simulation, new StorageSpec());
+        Assert.Equal(["fast", "fast", "fast"], OfClaims(simulation, "volumeAttributesClassName"));
+        Assert.Equal(pods, PodUids(simulation));
+    }
+
+    [Fact]
+    public void The_empty_StorageClass_reaches_the_PVCs_and_replaces_no_member()
+    {
+        using var simulation = new Simulation();
+        Settle(simulation, new StorageSpec { StorageClassName = "" });
+        Assert.Equal(["", "", ""], OfClaims(simulation, "storageClassName"));
+        Assert.True(simulation.Has("orders-1"));
+    }
+
+    static void Settle(Simulation simulation, StorageSpec storage)
+    {
+        simulation.Apply("orders", Scenario.Spec(3) with { Storage = storage });
+        simulation.RunUntilSettled("orders");
+        Assert.True(simulation.RunUntilQuiet(TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(5)));
+    }
+
+    static List<string?> OfClaims(Simulation simulation, string field) =>
+        [.. simulation.Table.List("persistentvolumeclaims").Select(claim => (string?)claim["spec"]![field])];
+
+    static List<string?> PodUids(Simulation simulation) =>
+        [.. simulation.Table.List("pods").Select(pod => (string?)pod["metadata"]!["uid"])];
+}
