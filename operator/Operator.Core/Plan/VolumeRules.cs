@@ -241,14 +241,14 @@ static class VolumeRules
         var claims = diagnosis
             .Members.Select(member => member.Claim)
             .OfType<V1PersistentVolumeClaim>()
-            .Where(claim => claim is { Metadata.DeletionTimestamp: null, Status.Phase: "Bound" })
+            .Where(claim => claim.Metadata.DeletionTimestamp is null && claim.Status?.Phase != "Pending")
             .ToList();
         var steps = claims
             .Where(claim => claim.Spec.VolumeAttributesClassName != wanted)
             .Select(claim => new Step.ModifyClaim(claim.Metadata.Name, claim.Metadata.Uid, wanted));
         if (diagnosis.View.First(steps) is { } modify)
             return modify;
-        return claims.FirstOrDefault(claim => claim.Status.ModifyVolumeStatus is not null) is { } pending
+        return claims.FirstOrDefault(claim => claim.Status?.ModifyVolumeStatus is not null) is { } pending
             ? new Decision.Decline(
                 Reason.VolumeModifying,
                 $"the change of PVC {pending.Metadata.Name} to VolumeAttributesClass {wanted} is"

@@ -1,7 +1,6 @@
 using System.Globalization;
 using k8s.Models;
 using Operator.Core;
-using Xunit;
 
 namespace Operator.Tests;
 

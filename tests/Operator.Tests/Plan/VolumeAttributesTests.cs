@@ -22,6 +22,19 @@ public sealed class VolumeAttributesTests
     }
 
     [Fact]
+    public void An_API_server_that_drops_the_field_is_reported_and_causes_no_hot_loop()
+    {
+        using var simulation = new Simulation();
+        Settle(simulation, new StorageSpec());
+        simulation.Table.Webhook = (_, item) => item["spec"]?.AsObject().Remove("volumeAttributesClassName");
+        var writes = simulation.Writes.Writes.Count;
+        simulation.Apply("orders", Scenario.Spec(3) with { Storage = new() { VolumeAttributesClassName = "fast" } });
+        simulation.Run(TimeSpan.FromMinutes(2));
+        Assert.Contains(simulation.Cluster("orders").Status!.Blocked!, one => one.Reason == Reason.ChangeReverted);
+        Assert.InRange(simulation.Writes.Writes.Count - writes, 1, 100);
+    }
+
+    [Fact]
     public void The_empty_StorageClass_reaches_the_PVCs_and_replaces_no_member()
     {
         using var simulation = new Simulation();
