@@ -4,8 +4,8 @@ groups:
   - name: store-operator
     rules:
       - alert: StoreClusterUnavailable
-        # Nobody misses a cluster that has never served: it has no id yet.
-        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Available",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_condition{type="Suspended",status="True"} == 1 unless on (namespace, cluster) storeoperator_cluster_info{cluster_id=""}
+        # Ready without Available is intended, as with spec.suspend. A cluster that has never served has no ID yet.
+        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Available",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_condition{type="Ready",status="True"} == 1 unless on (namespace, cluster) storeoperator_cluster_info{cluster_id=""}
         for: 2m
         labels:
           severity: critical
@@ -13,7 +13,7 @@ groups:
           summary: StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} answers no linearizable read.
           description: It has no quorum, or the operator cannot reach its members. kubectl -n {{ $labels.namespace }} describe storecluster {{ $labels.cluster }} says which.
       - alert: StoreClusterNotReady
-        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Ready",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_condition{type="Suspended",status="True"} == 1 unless on (namespace, cluster) storeoperator_cluster_blocked{reason="FollowingEtcd"}
+        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Ready",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_blocked{reason="FollowingEtcd"}
         for: 15m
         labels:
           severity: warning
@@ -27,9 +27,9 @@ groups:
           severity: warning
         annotations:
           summary: The operator cannot do what StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} asks for.
-          description: The spec is invalid or a step fails again and again. The condition Stalled names the field or the error.
+          description: User action is needed. The reason and message of the condition Stalled name the cause.
       - alert: StoreClusterBlocked
-        expr: max by (namespace, cluster, reason) (storeoperator_cluster_blocked{reason!~"Suspended|OutsideUpdateWindow|RolloutThrottled|FollowingEtcd"}) == 1
+        expr: max by (namespace, cluster, reason) (storeoperator_cluster_blocked{reason!~"Suspended|OutsideUpdateWindow|RolloutThrottled|FollowingEtcd|CARotationPending"}) == 1
         for: 30m
         labels:
           severity: warning

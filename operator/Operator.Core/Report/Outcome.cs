@@ -31,6 +31,7 @@ public static class Outcome
         // A cluster that stalled before the restore began has the very fault that the restore is meant to repair.
         var (reason, message) = status.Phase switch
         {
+            StoreRestoreStatus.Pending => (Reason.RestorePending, status.Message),
             StoreRestoreStatus.AwaitingConfirmation => (Reason.AwaitingConfirmation, status.Message),
             StoreRestoreStatus.Restoring
             or StoreRestoreStatus.Joining when stalled?.LastTransitionTime > status.StartedAt => (

@@ -24,6 +24,7 @@ static class ProgressCondition
                 TimeSpan.FromMinutes(5),
             Reason.ReadinessFailed or Reason.Unreachable or Reason.NoQuorum => TimeSpan.FromMinutes(5),
             Reason.QuorumAtRisk or Reason.MembersDisagree or Reason.Suspending => TimeSpan.FromMinutes(5),
+            Reason.RestorePending => TimeSpan.FromMinutes(5),
             _ => reason.Class == ReasonClass.NeedsAction ? TimeSpan.FromSeconds(30) : null,
         };
 

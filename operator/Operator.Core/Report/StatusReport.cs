@@ -17,12 +17,12 @@ public static class StatusReport
         V1Condition? Condition(string type, ConditionValue? value) =>
             value is null
                 ? null
-                : Conditions.Set(view.Status.Conditions, type, value.Value, generation, view.ObservedAt);
-        // Printer columns show the first condition.
+                : Conditions.Set(view.Status.Conditions, type, value.Value, generation: null, view.ObservedAt);
+        // Printer columns show the first condition. Only those that judge the spec repeat its generation.
         V1Condition?[] conditions =
         [
             progress,
-            Condition(ConditionTypes.Ready, ready),
+            Conditions.Set(view.Status.Conditions, ConditionTypes.Ready, ready, generation, view.ObservedAt),
             Condition(ConditionTypes.Available, Available(diagnosis)),
             Condition(ConditionTypes.Degraded, DegradedCondition.Judge(diagnosis)),
             Condition(ConditionTypes.UpdatePending, UpdatePendingCondition.Judge(diagnosis, plan)),

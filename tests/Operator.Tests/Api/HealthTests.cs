@@ -111,7 +111,7 @@ public sealed class HealthTests
     }
 
     [Theory]
-    [InlineData(StoreRestoreStatus.Pending, null, "Progressing", "InProgress")]
+    [InlineData(StoreRestoreStatus.Pending, null, "Degraded", "Failed")]
     [InlineData(StoreRestoreStatus.AwaitingConfirmation, null, "Suspended", "Failed")]
     [InlineData(StoreRestoreStatus.TakingSafetyBackup, null, "Progressing", "InProgress")]
     [InlineData(StoreRestoreStatus.Restoring, null, "Progressing", "InProgress")]
@@ -120,7 +120,7 @@ public sealed class HealthTests
     [InlineData(StoreRestoreStatus.Joining, null, "Progressing", "InProgress")]
     [InlineData(StoreRestoreStatus.Succeeded, null, "Healthy", "Current")]
     [InlineData(StoreRestoreStatus.Failed, null, "Degraded", "Failed")]
-    public void Each_phase_of_a_StoreRestore_reads_correctly(
+    public void Each_phase_of_a_StoreRestore_reads_correctly_once_it_has_lasted(
         string phase,
         int? minutesUntilClusterStalled,
         string argo,

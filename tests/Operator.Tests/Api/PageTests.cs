@@ -104,12 +104,12 @@ public sealed partial class PageTests
     }
 
     [Fact]
-    public void What_people_have_to_mend_of_backups_is_explained()
+    public void Every_reason_that_can_stall_is_explained()
     {
         var page = File.ReadAllText(Repository.At("operator", "docs", "trouble.md"));
         Assert.All(
-            ["BackupTargetUnreachable", "BackupTargetDenied", "BackupTargetFull", "BackupMisconfigured"],
-            reason => Assert.Contains($"| `{reason}` |", page, StringComparison.Ordinal)
+            Enum.GetValues<Reason>().Where(reason => ProgressCondition.GracePeriod(reason) is not null),
+            reason => Assert.Contains($"`{reason}`", page, StringComparison.Ordinal)
         );
     }
 

@@ -12,6 +12,13 @@ tests:
         values: 1 1 0x10
       - series: storeoperator_cluster_info{namespace="shop",cluster="orders",cluster_id="cafe",pod="operator-1"}
         values: 1x12
+      # This one is suspended.
+      - series: storeoperator_cluster_condition{namespace="shop",cluster="idle",type="Available",status="True",pod="operator-1"}
+        values: 0x12
+      - series: storeoperator_cluster_condition{namespace="shop",cluster="idle",type="Ready",status="True",pod="operator-1"}
+        values: 1x12
+      - series: storeoperator_cluster_info{namespace="shop",cluster="idle",cluster_id="beef",pod="operator-1"}
+        values: 1x12
       # This one has never served.
       - series: storeoperator_cluster_condition{namespace="shop",cluster="new",type="Available",status="True",pod="operator-1"}
         values: 0x12

@@ -29,7 +29,7 @@ public sealed class StatusTests
             (3, 3, "orders-1", "3.6.0"),
             (status.ReadyReplicas, status.Replicas, status.Leader, status.Version)
         );
-        Assert.All(status.Conditions!, condition => Assert.Equal(4, condition.ObservedGeneration));
+        Assert.Equal((4, 4), (status.ObservedGeneration, Of(status, "Ready").ObservedGeneration));
     }
 
     [Fact]

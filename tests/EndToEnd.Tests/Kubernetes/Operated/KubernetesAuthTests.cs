@@ -82,8 +82,7 @@ public sealed class KubernetesAuthTests(KubernetesDemo demo)
             );
             await OperatedCluster.UntilAsync(
                 "end of authentication",
-                status =>
-                    OperatedCluster.Reason(status, "AuthReady") == "AuthDisabled" && OperatedCluster.Ready(status),
+                status => OperatedCluster.Reason(status, "AuthReady") is null && OperatedCluster.Ready(status),
                 Name
             );
             Assert.Contains(

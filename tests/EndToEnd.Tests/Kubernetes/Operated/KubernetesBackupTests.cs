@@ -72,14 +72,13 @@ public sealed class KubernetesBackupTests(KubernetesDemo demo)
                 Restore(bucket, Secret, $"time: \"{moment.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}\"")
             );
             await ApplyAsync(ByName, 1, $"  bootstrap: {{restore: {{backupRef: {{name: {Now} }} }} }}");
-            await SaysAsync(Mistaken, "Restored", "RestoreFailed", "encrypted with key");
+            await SaysAsync(Mistaken, "Ready", "RestoreFailed", "encrypted with key");
             await ReadyAsync(Earlier);
             Assert.Equal(earlier, await ReadAllAsync(Earlier));
             await ReadyAsync(ByName);
             Assert.Equal(last, await ReadAllAsync(ByName));
             var after = await ReadyAsync(Name);
             Assert.Equal(last, await ReadAllAsync(Name));
-            Assert.Equal("True", OperatedCluster.Condition(after, "Restored"));
             Assert.NotEqual(before.GetProperty("clusterID").GetString(), after.GetProperty("clusterID").GetString());
             Assert.InRange(await RevisionAsync(Name), revision + 1_000_000_000, long.MaxValue);
         }

@@ -17,31 +17,29 @@ public sealed class KubernetesDayTwoTests(KubernetesDemo demo, ITestOutputHelper
 
     /// <summary>Under a user id that the image does not know, as on OpenShift.</summary>
     [Fact]
-    public async Task Under_a_client_that_writes_a_cluster_of_a_random_user_sleeps_and_moves_to_other_volumes()
+    public async Task Helm_waits_for_suspend_and_resume_and_the_cluster_then_moves_to_other_volumes_under_writes()
     {
         demo.RequireKubernetes();
+        await using var release = new HelmRelease(Name);
         try
         {
-            const string User = "runAsUser: 1000680000, runAsGroup: 1000680000, fsGroup: 1000680000";
-            await ApplyAsync($"podTemplate: {{spec: {{securityContext: {{{User}}} }} }}");
-            await OperatedCluster.UntilAsync("member that serves", OperatedCluster.Ready, Name);
+            await release.UpgradeAndWaitAsync(Spec(suspend: false));
             await using var client = new WritingClient(await demo.ClientEndpointAsync(Name));
             await client.AnsweredAsync();
 
-            await PatchAsync("""{"suspend": true}""");
-            await Kubectl.UntilAsync(
-                async () =>
-                    await Kubectl.RunAsync("get", "pods", "-l", $"storecluster.io/cluster={Name}", "-o", "name")
-                        is { Length: > 0 } left
-                        ? $"still there: {left}"
-                        : null,
-                Soon
+            // Helm's wait is the only one: each state must be reached when it returns.
+            await release.UpgradeAndWaitAsync(Spec(suspend: true));
+            var suspended = await OperatedCluster.StatusAsync(Name);
+            Assert.Equal(
+                ("Suspended", "False"),
+                (OperatedCluster.Reason(suspended, "Ready"), OperatedCluster.Condition(suspended, "Available"))
             );
-            await OperatedCluster.UntilAsync("sleep", status => Says(status, "Suspended"), Name);
-            await PatchAsync("""{"suspend": false}""");
-            var former = OperatedCluster.Members(
-                await OperatedCluster.UntilAsync("member that serves again", OperatedCluster.Ready, Name)
-            );
+            Assert.Empty(await PodsAndBudgetsAsync());
+            await release.UpgradeAndWaitAsync(Spec(suspend: false));
+            var resumed = await OperatedCluster.StatusAsync(Name);
+            Assert.Equal("MembersReady", OperatedCluster.Reason(resumed, "Ready"));
+            Assert.Contains("poddisruptionbudget", await PodsAndBudgetsAsync(), StringComparison.Ordinal);
+            var former = OperatedCluster.Members(resumed);
             await KeptAsync(client, "suspended and resumed");
 
             await CopyDefaultClassAsync();
@@ -61,7 +59,7 @@ public sealed class KubernetesDayTwoTests(KubernetesDemo demo, ITestOutputHelper
                 await Kubectl.RunAsync(
                     "get",
                     "pvc",
-                    moved.GetProperty("members")[0].GetProperty("claim").GetString()!,
+                    $"data-{OperatedCluster.Members(moved)[0]}-0",
                     "-o",
                     "jsonpath={.spec.storageClassName}"
                 )
@@ -74,7 +72,8 @@ public sealed class KubernetesDayTwoTests(KubernetesDemo demo, ITestOutputHelper
         }
     }
 
-    static bool Says(JsonElement status, string type) => OperatedCluster.Condition(status, type) == "True";
+    static Task<string> PodsAndBudgetsAsync() =>
+        Kubectl.RunAsync("get", "pods,poddisruptionbudgets", "-l", $"storecluster.io/cluster={Name}", "-o", "name");
 
     async Task KeptAsync(WritingClient client, string after)
     {
@@ -87,18 +86,15 @@ public sealed class KubernetesDayTwoTests(KubernetesDemo demo, ITestOutputHelper
 
     static Task PatchAsync(string spec) => OperatedCluster.PatchAsync(spec, Name);
 
-    static Task ApplyAsync(string more) =>
-        Kubectl.ApplyAsync(
-            $$"""
-            apiVersion: storecluster.io/v1beta1
-            kind: StoreCluster
-            metadata: {name: {{Name}}, namespace: default}
-            spec:
-              replicas: 1
-              storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete} }
-              {{more}}
-            """
-        );
+    static string Spec(bool suspend) =>
+        $$"""
+            replicas: 1
+            suspend: {{(suspend ? "true" : "false")}}
+            storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete} }
+            podTemplate:
+              spec:
+                securityContext: {runAsUser: 1000680000, runAsGroup: 1000680000, fsGroup: 1000680000}
+            """;
 
     static async Task DeleteAsync() =>
         await Kubectl.RunAsync("delete", "storecluster", Name, "--ignore-not-found", "--timeout=60s");

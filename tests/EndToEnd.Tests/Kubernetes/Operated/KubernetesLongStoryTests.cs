@@ -167,7 +167,7 @@ public sealed class KubernetesLongStoryTests(KubernetesDemo demo, ITestOutputHel
             await Task.WhenAll(MortalNodes.Names.Where(node => node != left).Select(MortalNodes.KillAsync));
             await OperatedCluster.UntilAsync(
                 "lost quorum",
-                status => OperatedCluster.Condition(status, "QuorumLost") == "True",
+                status => OperatedCluster.Reason(status, "Available") == "QuorumLost",
                 Name,
                 within: Soon
             );

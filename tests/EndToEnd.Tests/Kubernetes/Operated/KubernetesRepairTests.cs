@@ -151,7 +151,7 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, OperatedCluster c
             await OperatedCluster.UntilAsync("restarted member", status => !OperatedCluster.Ready(status));
             await OperatedCluster.KillOperatorAsync();
             await OperatedCluster.UntilAsync("three updated members", status =>
-                OperatedCluster.ReadyWith(status, 3) && OperatedCluster.Condition(status, "MembersUpdated") == "True"
+                OperatedCluster.ReadyWith(status, 3) && OperatedCluster.Condition(status, "UpdatePending") is null
             );
             Assert.Equal(
                 [$"localhost/store:{RetaggedImage.Tag}"],
@@ -191,7 +191,7 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, OperatedCluster c
             var image = former.Length == 0 ? "null" : $"\"{former}\"";
             await OperatedCluster.PatchAsync("""{"image":"localhost/store:none"}""");
             await OperatedCluster.UntilAsync("outdated members", status =>
-                OperatedCluster.Condition(status, "MembersUpdated") == "False" && !OperatedCluster.Ready(status)
+                OperatedCluster.Condition(status, "UpdatePending") == "True" && !OperatedCluster.Ready(status)
             );
             await OperatedCluster.KillOperatorAsync();
             var halted = await OperatedCluster.UntilAsync("failed update", status =>

@@ -15,7 +15,11 @@ static class RestoreSteps
                 var status = (await Kubectl.ReadAsync("storerestores", name)).TryGetProperty("status", out var told)
                     ? told
                     : default;
-                if (status.ValueKind != JsonValueKind.Object || status.GetProperty("phase").GetString() != phase)
+                if (
+                    status.ValueKind != JsonValueKind.Object
+                    || !status.TryGetProperty("phase", out var current)
+                    || current.GetString() != phase
+                )
                     return $"not {phase}: {status}";
                 said = status.GetProperty("message").GetString()!;
                 return null;
