@@ -12,14 +12,8 @@ static class RestoreSteps
         await Kubectl.UntilAsync(
             async () =>
             {
-                var status = (await Kubectl.ReadAsync("storerestores", name)).TryGetProperty("status", out var told)
-                    ? told
-                    : default;
-                if (
-                    status.ValueKind != JsonValueKind.Object
-                    || !status.TryGetProperty("phase", out var current)
-                    || current.GetString() != phase
-                )
+                var status = (await Kubectl.ReadAsync("storerestores", name)).GetProperty("status");
+                if (!status.TryGetProperty("phase", out var current) || current.GetString() != phase)
                     return $"not {phase}: {status}";
                 said = status.GetProperty("message").GetString()!;
                 return null;
