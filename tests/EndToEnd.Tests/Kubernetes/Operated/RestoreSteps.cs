@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace EndToEnd.Tests;
 
 /// <summary>A StoreRestore on its way, as the person who asked for it follows it.</summary>

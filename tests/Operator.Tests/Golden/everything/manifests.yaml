@@ -104,7 +104,6 @@ apiVersion: v1
 data:
   username: c3RvcmUtb3BlcmF0b3I=
   password: dGhyb3du
-  setup-password: M2MyNTllZDNkZWIzZTI3Y2I4MzI3M2FjMzc2MjFkZjhhYmM3NmQ2ZjczZDAwZDMyY2ZlYmIyZDRkYTVjYzM1Zg==
 immutable: true
 kind: Secret
 metadata:
@@ -132,8 +131,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "86b6d9e21f74b41e"
-    storecluster.io/checksum: cbadb8163fe2fc87
+    storecluster.io/applied: "7a32fae86d5127d5"
+    storecluster.io/checksum: "5886894fdc6d4c4d"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -160,7 +159,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: b4cc09fdda8a1ed9
+        storecluster.io/render: "32549294674b0a2b"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -217,7 +216,6 @@ spec:
             - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
             - "--peer-client-cert-auth"
             - "--peer-skip-client-san-verification"
-            - "--require-auth"
           command:
             - /app/store
           env:
@@ -225,11 +223,6 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            - name: STORE_AUTH_SETUP_PASSWORD
-              valueFrom:
-                secretKeyRef:
-                  key: setup-password
-                  name: orders-operator-login
             - name: TZ
               value: UTC
           image: "registry.example:5000/team/store:1.4.2"
@@ -387,8 +380,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "9b51326236b420c6"
-    storecluster.io/checksum: "1865797f556a56fe"
+    storecluster.io/applied: "002ff3d5f5ab0563"
+    storecluster.io/checksum: "92809b01c85db1b1"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -415,7 +408,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: b4cc09fdda8a1ed9
+        storecluster.io/render: "32549294674b0a2b"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -472,7 +465,6 @@ spec:
             - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
             - "--peer-client-cert-auth"
             - "--peer-skip-client-san-verification"
-            - "--require-auth"
           command:
             - /app/store
           env:
@@ -480,11 +472,6 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            - name: STORE_AUTH_SETUP_PASSWORD
-              valueFrom:
-                secretKeyRef:
-                  key: setup-password
-                  name: orders-operator-login
             - name: TZ
               value: UTC
           image: "registry.example:5000/team/store:1.4.2"
