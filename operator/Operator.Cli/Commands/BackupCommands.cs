@@ -34,7 +34,7 @@ static class BackupCommands
         foreach (var restore in await run.Kubectl.ListAsync<StoreRestore>())
         {
             if (restore.Spec.Cluster == cluster.Name() && restore.Status?.ClusterId is { } id)
-                Terminal.Print($"To restore a state from before StoreRestore {restore.Name()}, use --cluster-id {id}");
+                Terminal.Print($"To restore a state from before StoreRestore {restore.Name()}, use --backup-set {id}");
         }
 
         var backups = (await run.Kubectl.ListAsync<StoreBackup>()).OrderBy(backup => backup.CreationTimestamp());

@@ -14,9 +14,9 @@ static class RestoreCommand
 
     static readonly Option<string> Backup = new("--backup") { Description = "StoreBackup to restore" };
 
-    static readonly Option<string> ClusterId = new("--cluster-id")
+    static readonly Option<string> BackupSetId = new("--backup-set")
     {
-        Description = "Use the backups of an earlier cluster of this name",
+        Description = "backupSetID of other backups to use, such as those from before an earlier restore",
     };
 
     static readonly Option<string> Member = new("--member")
@@ -30,7 +30,7 @@ static class RestoreCommand
         DefaultValueFactory = _ => StoreRestoreSpec.Required,
     };
 
-    public static readonly Option[] Flags = [Time, Revision, Backup, ClusterId, Member, SafetyBackup];
+    public static readonly Option[] Flags = [Time, Revision, Backup, BackupSetId, Member, SafetyBackup];
 
     public static async Task RunAsync(Invocation run)
     {
@@ -83,7 +83,7 @@ static class RestoreCommand
                 Time = parsed.GetValue(Time),
                 Revision = parsed.GetValue(Revision),
                 BackupRef = parsed.GetValue(Backup) is { } backup ? new() { Name = backup } : null,
-                ClusterId = parsed.GetValue(ClusterId),
+                BackupSetId = parsed.GetValue(BackupSetId),
                 Member = parsed.GetValue(Member),
                 SafetyBackup = parsed.GetRequiredValue(SafetyBackup),
             },

@@ -25,7 +25,7 @@ static partial class BootstrapLatch
                 '\n',
                 restore.Backup,
                 PlaceOf(restore.From),
-                restore.ClusterId,
+                restore.BackupSetId,
                 restore.Time,
                 restore.Revision?.ToString(CultureInfo.InvariantCulture),
                 Unsigned(restore.Snapshot?.Url),

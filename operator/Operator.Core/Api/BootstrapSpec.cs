@@ -10,8 +10,8 @@ public sealed record BootstrapSpec
     [Doc("Begin with what was backed up. Empty when absent.")]
     [Cel(
         "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef)"
-            + " && has(self.clusterID) == has(oldSelf.clusterID)"
-            + " && (!has(self.clusterID) || self.clusterID == oldSelf.clusterID)"
+            + " && has(self.backupSetID) == has(oldSelf.backupSetID)"
+            + " && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID)"
             + " && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time)"
             + " && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision =="
             + " oldSelf.revision)"
@@ -52,13 +52,13 @@ public sealed record BootstrapSpec
     "a restore is from one of backupRef, from and snapshot"
 )]
 [Cel(
-    "!has(self.snapshot) || !(has(self.clusterID) || has(self.time) || has(self.revision) ||"
+    "!has(self.snapshot) || !(has(self.backupSetID) || has(self.time) || has(self.revision) ||"
         + " has(self.encryptionKeySecretRef))",
-    "a snapshot is one state of one cluster, in clear; leave out clusterID, time, revision and encryptionKeySecretRef"
+    "a snapshot is one state of one cluster, in clear; leave out backupSetID, time, revision and encryptionKeySecretRef"
 )]
 [Cel(
-    "!has(self.backupRef) || !has(self.clusterID)",
-    "a restore from a StoreBackup has its clusterID from there; leave it out, or write from instead of backupRef"
+    "!has(self.backupRef) || !has(self.backupSetID)",
+    "a restore from a StoreBackup has its backupSetID from there; leave it out, or write from instead of backupRef"
 )]
 [Cel(
     "!has(self.time) || !has(self.revision)",
@@ -95,13 +95,13 @@ public sealed record RestoreSpec
     )]
     public BackupKeyReference? EncryptionKeySecret { get; init; }
 
-    [JsonPropertyName("clusterID")]
+    [JsonPropertyName("backupSetID")]
     [Doc(
-        "The store's id (hexadecimal, status.clusterID) of the cluster that was backed up. Needed where there"
-            + " are backups of several: without it the restore fails and lists them."
+        "Selects one cluster's backups if the location holds several: status.backupSetID of one of its StoreBackups,"
+            + " or its status.clusterID if no copy of it shares the location."
     )]
     [Pattern(Patterns.ClusterId, "8e9e05c52164694d", MaxLength = 16)]
-    public string? ClusterId { get; init; }
+    public string? BackupSetId { get; init; }
 
     [JsonPropertyName("time")]
     [Doc(

@@ -87,8 +87,12 @@ public sealed record StoreBackupStatus
     public string? Cluster { get; init; }
 
     [JsonPropertyName("clusterID")]
-    [Doc("The store's id of that cluster, for spec.bootstrap.restore.clusterID.")]
+    [Doc("The status.clusterID of that StoreCluster.")]
     public string? ClusterId { get; init; }
+
+    [JsonPropertyName("backupSetID")]
+    [Doc("Identifies that cluster's backups at the location, for backupSetID in a restore. Set when it succeeds.")]
+    public string? BackupSetId { get; init; }
 
     [JsonPropertyName("source")]
     [Doc("Where backups of that cluster went when it began, and what they are encrypted with.")]

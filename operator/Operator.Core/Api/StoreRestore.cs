@@ -52,8 +52,8 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
             + " && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) &&"
             + " (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef =="
             + " oldSelf.encryptionKeySecretRef)"
-            + " && has(self.clusterID) == has(oldSelf.clusterID) && (!has(self.clusterID) || self.clusterID =="
-            + " oldSelf.clusterID)"
+            + " && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID =="
+            + " oldSelf.backupSetID)"
             + " && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time)"
             + " && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision =="
             + " oldSelf.revision)"
@@ -74,17 +74,17 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
     "a restore is from a StoreBackup or from a location, and not from both"
 )]
 [Cel(
-    "!has(self.backupRef) || !has(self.clusterID)",
-    "a restore from a StoreBackup has its clusterID from there; leave it out"
+    "!has(self.backupRef) || !has(self.backupSetID)",
+    "a restore from a StoreBackup has its backupSetID from there; leave it out"
 )]
 [Cel(
     "!has(self.time) || !has(self.revision)",
     "there are time and revision; give one of them, or neither for the latest"
 )]
 [Cel(
-    "!has(self.member) || !(has(self.backupRef) || has(self.from) || has(self.clusterID) || has(self.time) ||"
+    "!has(self.member) || !(has(self.backupRef) || has(self.from) || has(self.backupSetID) || has(self.time) ||"
         + " has(self.revision))",
-    "a restore from a member's disk takes all that is on it: leave backupRef, from, clusterID, time and revision out"
+    "a restore from a member's disk takes all that is on it: leave backupRef, from, backupSetID, time and revision out"
 )]
 public sealed record StoreRestoreSpec
 {
@@ -127,14 +127,13 @@ public sealed record StoreRestoreSpec
     )]
     public BackupKeyReference? EncryptionKeySecret { get; init; }
 
-    [JsonPropertyName("clusterID")]
+    [JsonPropertyName("backupSetID")]
     [Doc(
-        "The store's id (hexadecimal, status.clusterID) of the cluster that was backed up. When absent, the"
-            + " StoreCluster's own as it is now; give the one before, status.formerClusterID, for a moment before an"
-            + " earlier StoreRestore."
+        "Selects one cluster's backups: status.backupSetID of a StoreBackup, or a cluster ID. By default the"
+            + " StoreCluster's current backups; use its status.formerClusterID for a time before an earlier restore."
     )]
     [Pattern(Patterns.ClusterId, "8e9e05c52164694d", MaxLength = 16)]
-    public string? ClusterId { get; init; }
+    public string? BackupSetId { get; init; }
 
     [JsonPropertyName("time")]
     [Doc(

@@ -161,7 +161,7 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask)
             Message = null,
             CompletedAt = now,
             // Who restores it by name is not to meet the backups of a copy, which has the same id.
-            ClusterId = newest.Incarnation ?? status.ClusterId,
+            BackupSetId = newest.Incarnation ?? status.ClusterId,
             Location = newest.Location,
             Id = full.Id,
             Revision = full.Revision,

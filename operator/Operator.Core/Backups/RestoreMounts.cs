@@ -85,7 +85,7 @@ sealed record RestoreMounts(
 
     static IEnumerable<string> State(RestoreSpec restore)
     {
-        if (restore.ClusterId is { } cluster)
+        if (restore.BackupSetId is { } cluster)
             yield return $"--backup-cluster={cluster.PadLeft(16, '0')}";
         if (restore.Time is { } time)
             yield return $"--to-time={time}";

@@ -81,23 +81,23 @@ abstract record RestorePlan
             BackupRef = spec.BackupRef,
             From = spec.From,
             EncryptionKeySecret = spec.EncryptionKeySecret,
-            ClusterId = spec.ClusterId,
+            BackupSetId = spec.BackupSetId,
             Time = spec.Time,
             Revision = spec.Revision,
         };
         var cluster = around.Cluster!;
         // Several clusters, of other tenants too, may keep their backups at one location: without an id it is this
         // one's.
-        var own = spec.ClusterId ?? cluster.Status!.ClusterId ?? cluster.Status.Restoration?.FormerClusterId;
+        var own = spec.BackupSetId ?? cluster.Status!.ClusterId ?? cluster.Status.Restoration?.FormerClusterId;
         if (spec is not { BackupRef: null, From: null })
-            return RestoreSource.Of(spec.From is null ? wanted : wanted with { ClusterId = own }, around.Named);
+            return RestoreSource.Of(spec.From is null ? wanted : wanted with { BackupSetId = own }, around.Named);
         return cluster.Spec.Backup is { } backup
             ? new RestoreSource.Found(
                 wanted with
                 {
                     From = backup.Target,
                     EncryptionKeySecret = spec.EncryptionKeySecret ?? backup.EncryptionKeySecret,
-                    ClusterId = own,
+                    BackupSetId = own,
                 }
             )
             : new RestoreSource.Awaited(
@@ -109,12 +109,12 @@ abstract record RestorePlan
 
     /// <summary>A copy of the cluster has the same id, and may have its backups at the same location.</summary>
     static RestoreSpec Exact(RestoreSpec source, RestoreSurroundings around) =>
-        source.ClusterId is { } id
+        source.BackupSetId is { } id
         && id == around.Cluster!.Status!.ClusterId
         && around.Agents.Witness()?.Incarnation is { } own
             ? source with
             {
-                ClusterId = own,
+                BackupSetId = own,
             }
             : source;
 
@@ -135,7 +135,7 @@ abstract record RestorePlan
     public static Refused? Beyond(RestoreSpec source, RestoreSurroundings around)
     {
         var (status, backup) = (around.Cluster!.Status!, around.Cluster.Spec.Backup);
-        if (status.ClusterId is null || source.ClusterId is not { } id || source.From != backup?.Target)
+        if (status.ClusterId is null || source.BackupSetId is not { } id || source.From != backup?.Target)
             return null;
         if (
             around.Agents.Authority() is not { } known
@@ -183,7 +183,7 @@ abstract record RestorePlan
                 );
         }
         var formerly = status.Restoration?.FormerClusterId is { } former
-            ? $"; before that the cluster was {former}: make another StoreRestore with that clusterID"
+            ? $"; before that the cluster was {former}: make another StoreRestore with that backupSetID"
             : "";
         // There may be more than were told.
         return older.Count == AgentMoments.Most

@@ -333,16 +333,16 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
     }
 
     static string GoForward(StoreRestore restore, StoreRestoreStatus status) =>
-        status.SafetyBackup is { Id: not null, ClusterId: { } former }
+        status.SafetyBackup is { Id: not null, BackupSetId: { } former }
             ? $"; to go forward to it again, run kubectl storecluster restore {restore.Spec.Cluster}"
-                + $" --cluster-id {former} -n {restore.Metadata.NamespaceProperty}"
+                + $" --backup-set {former} -n {restore.Metadata.NamespaceProperty}"
             : "";
 
     static string Kept(StoreRestoreStatus status) =>
         status.SafetyBackup is { Id: { } id } safety
             ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"; what was there before is in the backups of cluster {safety.ClusterId} at"
+                $"; what was there before is in the backups of cluster {safety.BackupSetId} at"
                     + $" {safety.Location}, with full backup {id} of revision {safety.Revision}"
             )
             : "";

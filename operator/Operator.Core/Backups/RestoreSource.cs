@@ -34,7 +34,7 @@ public abstract record RestoreSource
                 {
                     From = source.Target,
                     EncryptionKeySecret = wanted.EncryptionKeySecret ?? source.EncryptionKeySecret,
-                    ClusterId = taken.ClusterId,
+                    BackupSetId = taken.BackupSetId,
                     Time = wanted.Time,
                     Revision = wanted is { Time: null, Revision: null } ? revision : wanted.Revision,
                 }

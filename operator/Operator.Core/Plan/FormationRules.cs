@@ -227,7 +227,7 @@ static class FormationRules
             return new Decision.Halt(
                 Reason.StatusLost,
                 $"epoch {view.Epoch} began with a StoreRestore that is gone, as is what status said of it;"
-                    + " nothing is formed in its place. Make another StoreRestore, with from and clusterID"
+                    + " nothing is formed in its place. Make another StoreRestore, with from and backupSetID"
             );
         if (diagnosis.Operation is not { Kind: Operations.Form } operation)
             return new Decision.Act(

@@ -25,7 +25,7 @@ public static class BackupChoice
             throw new BackupException(
                 BackupFailure.NotRecoverable,
                 $"there are backups of several clusters: {string.Join(", ", several)}; name one with"
-                    + " --backup-cluster (on Kubernetes the field is clusterID)"
+                    + " --backup-cluster (on Kubernetes the field is backupSetID)"
             );
         }
         var own = clusters[0].ToList();
@@ -35,7 +35,7 @@ public static class BackupChoice
             throw new BackupException(
                 other.Failure,
                 $"{other.Message}. It is newer, and another cluster's than all that can be used: to have these, give"
-                    + $" --backup-cluster {NameOf(content, plan.Chain[0])} (on Kubernetes the field is clusterID)"
+                    + $" --backup-cluster {NameOf(content, plan.Chain[0])} (on Kubernetes the field is backupSetID)"
             );
         return
             target is not RecoveryTarget.Revision

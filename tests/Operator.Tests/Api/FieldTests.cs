@@ -84,7 +84,7 @@ public sealed class FieldTests
         ["StoreRestore.from"] = "A_restore_from_a_shared_location_without_an_id_is_of_the_clusters_own_backups",
         ["StoreRestore.encryptionKeySecretRef"] =
             "Backups_for_a_public_key_are_restored_with_the_Secret_that_has_the_private_one",
-        ["StoreRestore.clusterID"] = "A_restore_from_a_shared_location_without_an_id_is_of_the_clusters_own_backups",
+        ["StoreRestore.backupSetID"] = "A_restore_from_a_shared_location_without_an_id_is_of_the_clusters_own_backups",
         ["StoreRestore.time"] = "What_comes_is_in_status_before_anything_is_touched",
         ["StoreRestore.revision"] = "Another_state_of_the_same_cluster_can_be_asked_for",
         ["StoreRestore.member"] = "One_object_forms_the_cluster_anew_from_what_is_left",

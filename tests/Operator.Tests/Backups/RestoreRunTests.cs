@@ -22,7 +22,7 @@ public sealed class RestoreRunTests
     [InlineData("unknown StoreBackup", "there is no StoreBackup monday")]
     [InlineData("failed StoreBackup", "StoreBackup monday failed: the bucket is full")]
     [InlineData("in the future", "which is in the future")]
-    [InlineData("before the first", "make another StoreRestore with that clusterID")]
+    [InlineData("before the first", "make another StoreRestore with that backupSetID")]
     [InlineData(
         "no longer kept",
         "the state of 2026-11-20T14:00:00Z is not kept; the nearest that are, are of 2026-11-19T22:00:00Z and"
@@ -220,7 +220,7 @@ public sealed class RestoreRunTests
         };
         var spec = new StoreRestoreSpec { ClusterRef = new() { Name = "orders" } };
         var source = RestoreRun.Decide(Restore(spec), around, World.Now).Status.Source!;
-        Assert.Equal(Incarnation, source.ClusterId);
+        Assert.Equal(Incarnation, source.BackupSetId);
         // What they reach is known all the same.
         Assert.NotNull(RestorePlan.Beyond(source with { Revision = 91 }, around));
     }
@@ -309,7 +309,7 @@ public sealed class RestoreRunTests
         var source = taken.Source!;
         Assert.Equal(
             ("backups", "cafe", null, null),
-            (source.From!.S3!.Bucket, source.ClusterId, source.Time, source.Revision)
+            (source.From!.S3!.Bucket, source.BackupSetId, source.Time, source.Revision)
         );
     }
 
@@ -382,7 +382,7 @@ public sealed class RestoreRunTests
         var run = RestoreRun.Decide(restore with { Status = taken }, Around() with { Cluster = restored }, World.Now);
         Assert.Equal(StoreRestoreStatus.Succeeded, run.Status.Phase);
         Assert.EndsWith(
-            "run kubectl storecluster restore orders --cluster-id cafe -n shop",
+            "run kubectl storecluster restore orders --backup-set cafe -n shop",
             run.Status.Message,
             StringComparison.Ordinal
         );
@@ -524,7 +524,7 @@ public sealed class RestoreRunTests
             (StoreRestoreStatus.AwaitingConfirmation, "beef", 7, "key"),
             (
                 run.Status.Phase,
-                run.Status.Source!.ClusterId,
+                run.Status.Source!.BackupSetId,
                 run.Status.Source.Revision,
                 run.Status.Source.EncryptionKeySecret!.Name
             )

@@ -27,7 +27,7 @@ public sealed class RestoreSourceTests
     {
         Phase = StoreBackupStatus.Succeeded,
         Cluster = "gone",
-        ClusterId = "beef",
+        BackupSetId = "beef",
         Source = Source,
         Id = "full-7",
         Revision = 88,
@@ -86,7 +86,7 @@ public sealed class RestoreSourceTests
             {
                 From = Source.Target,
                 EncryptionKeySecret = Source.EncryptionKeySecret,
-                ClusterId = "beef",
+                BackupSetId = "beef",
                 Revision = 88,
             },
             found.Restore
@@ -99,7 +99,7 @@ public sealed class RestoreSourceTests
         var earlier = Assert
             .IsType<RestoreSource.Found>(RestoreSource.Of(Named with { Revision = 70 }, Backup(Taken)))
             .Restore;
-        Assert.Equal((70, null, "beef"), (earlier.Revision, earlier.Time, earlier.ClusterId));
+        Assert.Equal((70, null, "beef"), (earlier.Revision, earlier.Time, earlier.BackupSetId));
         var moment = Assert
             .IsType<RestoreSource.Found>(RestoreSource.Of(Named with { Time = "2026-11-27T20:34:00Z" }, Backup(Taken)))
             .Restore;

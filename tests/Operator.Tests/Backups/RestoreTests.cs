@@ -47,7 +47,7 @@ public sealed class RestoreTests
         {
             ["to-time", var time] => From() with { Time = time },
             ["to-revision", var revision] => From() with { Revision = long.Parse(revision) },
-            _ => From() with { ClusterId = "cafe" },
+            _ => From() with { BackupSetId = "cafe" },
         };
         Assert.Contains(
             argument,

@@ -11,7 +11,7 @@ public sealed class RestorationTests
     static readonly RestoreSpec Source = new()
     {
         From = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = "backups" } },
-        ClusterId = "cafe",
+        BackupSetId = "cafe",
         Revision = 70,
     };
 

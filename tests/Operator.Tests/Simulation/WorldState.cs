@@ -26,6 +26,7 @@ static class WorldState
         "startTime",
         "podIP",
         "clusterID",
+        "backupSetID",
         Annotations.ClusterId,
         "leader",
         "restartCount",

@@ -61,7 +61,7 @@ public sealed partial class DamagedRestoreTests : IDisposable
         Flip(alsoDamaged);
         said = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
         Assert.Contains("there are backups of several clusters", said, StringComparison.Ordinal);
-        Assert.Contains("--backup-cluster (on Kubernetes the field is clusterID)", said, StringComparison.Ordinal);
+        Assert.Contains("--backup-cluster (on Kubernetes the field is backupSetID)", said, StringComparison.Ordinal);
         Assert.Contains(alsoDamaged.Cluster, said, StringComparison.Ordinal);
         Assert.Contains(damaged.Cluster, said, StringComparison.Ordinal);
         said = (

@@ -39,10 +39,10 @@
   rejected: 'one of backupRef, from and snapshot'
 - spec: {bootstrap: {restore: {backupRef: {name: nightly}, from: {volume: {claimName: backups}}}}}
   rejected: 'one of backupRef, from and snapshot'
-- spec: {bootstrap: {restore: {backupRef: {name: nightly}, clusterID: cafe}}}
-  rejected: 'has its clusterID from there'
+- spec: {bootstrap: {restore: {backupRef: {name: nightly}, backupSetID: cafe}}}
+  rejected: 'has its backupSetID from there'
 - spec: {bootstrap: {restore: {snapshot: {url: 'https://files.example/a.db'}, revision: 7}}}
-  rejected: 'leave out clusterID'
+  rejected: 'leave out backupSetID'
 - spec: {bootstrap: {restore: {snapshot: {path: a.db}}}}
   rejected: 'one of url and from'
 - spec: {bootstrap: {etcd: {endpoints: ['https://etcd-0.etcd:2379/']}}}
@@ -73,7 +73,7 @@
   spec: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}, time: '2026-11-27T20:34:00Z'}}}
   rejected: 'bootstrap.restore cannot be changed'
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
-  spec: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}, clusterID: cafe}}}
+  spec: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}, backupSetID: cafe}}}
   rejected: 'bootstrap.restore cannot be changed'
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
   spec: {bootstrap: {restore: {backupRef: {name: monday}}}}
@@ -104,7 +104,7 @@
 - kind: StoreRestore
   spec: {clusterRef: {name: orders}, time: '2026-11-27T20:34:00Z', confirm: orders@epoch=12}
 - kind: StoreRestore
-  spec: {clusterRef: {name: orders}, from: {s3: {bucket: backups}}, clusterID: cafe, encryptionKeySecretRef: {name: key}}
+  spec: {clusterRef: {name: orders}, from: {s3: {bucket: backups}}, backupSetID: cafe, encryptionKeySecretRef: {name: key}}
 - kind: StoreRestore
   spec: {}
   rejected: 'clusterRef'
@@ -124,7 +124,7 @@
   spec: {clusterRef: {name: orders}, backupRef: {name: monday}, from: {volume: {claimName: backups}}}
   rejected: 'not from both'
 - kind: StoreRestore
-  spec: {clusterRef: {name: orders}, backupRef: {name: monday}, clusterID: cafe}
+  spec: {clusterRef: {name: orders}, backupRef: {name: monday}, backupSetID: cafe}
   rejected: 'leave it out'
 - kind: StoreRestore
   spec: {clusterRef: {name: orders}, member: Best, revision: 9}

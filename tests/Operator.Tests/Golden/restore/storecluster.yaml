@@ -15,7 +15,7 @@ spec:
           endpoint: http://azurite.example:10000/shop
           credentialsSecretRef: { name: azure }
       encryptionKeySecretRef: { name: backup-key, key: old }
-      clusterID: cafe
+      backupSetID: cafe
       time: "2026-11-27T20:34:00Z"
   backup:
     target:
