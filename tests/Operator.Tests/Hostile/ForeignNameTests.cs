@@ -158,6 +158,6 @@ public sealed class ForeignNameTests
             ),
             World.Now
         );
-        Assert.Equal("cafe", run.Status.Source!.ClusterId);
+        Assert.Equal("cafe", run.Status.Source!.BackupSetId);
     }
 }
