@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: babfbf005eb175a3
+    storecluster.io/schema-hash: "80b536772629aa10"
 spec:
   group: storecluster.io
   names:
@@ -568,9 +568,9 @@ spec:
                           required:
                             - name
                           description: The Secret, in the same namespace, with the key that reads them. A StoreBackup knows which it was encrypted with. Backups for a public key need another one here, with the private key; delete that Secret afterwards. For backups that are not encrypted it is absent.
-                        clusterID:
+                        backupSetID:
                           type: string
-                          description: "The store's id (hexadecimal, status.clusterID) of the cluster that was backed up. Needed where there are backups of several: without it the restore fails and lists them. Example: 8e9e05c52164694d."
+                          description: "Selects one cluster's backups if the location holds several: status.backupSetID of one of its StoreBackups, or its status.clusterID if no copy of it shares the location. Example: 8e9e05c52164694d."
                           pattern: "^[0-9a-f]{1,16}$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[0-9a-f]{1,16}$')"
@@ -595,13 +595,13 @@ spec:
                       x-kubernetes-validations:
                         - rule: "(has(self.backupRef) ? 1 : 0) + (has(self.from) ? 1 : 0) + (has(self.snapshot) ? 1 : 0) == 1"
                           message: a restore is from one of backupRef, from and snapshot
-                        - rule: "!has(self.snapshot) || !(has(self.clusterID) || has(self.time) || has(self.revision) || has(self.encryptionKeySecretRef))"
-                          message: a snapshot is one state of one cluster, in clear; leave out clusterID, time, revision and encryptionKeySecretRef
-                        - rule: "!has(self.backupRef) || !has(self.clusterID)"
-                          message: a restore from a StoreBackup has its clusterID from there; leave it out, or write from instead of backupRef
+                        - rule: "!has(self.snapshot) || !(has(self.backupSetID) || has(self.time) || has(self.revision) || has(self.encryptionKeySecretRef))"
+                          message: a snapshot is one state of one cluster, in clear; leave out backupSetID, time, revision and encryptionKeySecretRef
+                        - rule: "!has(self.backupRef) || !has(self.backupSetID)"
+                          message: a restore from a StoreBackup has its backupSetID from there; leave it out, or write from instead of backupRef
                         - rule: "!has(self.time) || !has(self.revision)"
                           message: bootstrap.restore has time and revision; give one of them, or neither for the latest
-                        - rule: "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.clusterID) == has(oldSelf.clusterID) && (!has(self.clusterID) || self.clusterID == oldSelf.clusterID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.snapshot) == has(oldSelf.snapshot) && has(self.from) == has(oldSelf.from) && (!has(self.from) || !has(self.from.s3) || (has(oldSelf.from.s3) && self.from.s3.bucket == oldSelf.from.s3.bucket && has(self.from.s3.prefix) == has(oldSelf.from.s3.prefix) && (!has(self.from.s3.prefix) || self.from.s3.prefix == oldSelf.from.s3.prefix))) && (!has(self.from) || !has(self.from.azure) || (has(oldSelf.from.azure) && self.from.azure.container == oldSelf.from.azure.container && has(self.from.azure.prefix) == has(oldSelf.from.azure.prefix) && (!has(self.from.azure.prefix) || self.from.azure.prefix == oldSelf.from.azure.prefix) && has(self.from.azure.account) == has(oldSelf.from.azure.account) && (!has(self.from.azure.account) || self.from.azure.account == oldSelf.from.azure.account))) && (!has(self.from) || !has(self.from.volume) || (has(oldSelf.from.volume) && self.from.volume == oldSelf.from.volume))"
+                        - rule: "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.snapshot) == has(oldSelf.snapshot) && has(self.from) == has(oldSelf.from) && (!has(self.from) || !has(self.from.s3) || (has(oldSelf.from.s3) && self.from.s3.bucket == oldSelf.from.s3.bucket && has(self.from.s3.prefix) == has(oldSelf.from.s3.prefix) && (!has(self.from.s3.prefix) || self.from.s3.prefix == oldSelf.from.s3.prefix))) && (!has(self.from) || !has(self.from.azure) || (has(oldSelf.from.azure) && self.from.azure.container == oldSelf.from.azure.container && has(self.from.azure.prefix) == has(oldSelf.from.azure.prefix) && (!has(self.from.azure.prefix) || self.from.azure.prefix == oldSelf.from.azure.prefix) && has(self.from.azure.account) == has(oldSelf.from.azure.account) && (!has(self.from.azure.account) || self.from.azure.account == oldSelf.from.azure.account))) && (!has(self.from) || !has(self.from.volume) || (has(oldSelf.from.volume) && self.from.volume == oldSelf.from.volume))"
                           message: "bootstrap.restore cannot be changed: it says how the cluster begins, so make another StoreCluster. It can be removed when the cluster has formed"
                       description: Begin with what was backed up. Empty when absent.
                       nullable: true

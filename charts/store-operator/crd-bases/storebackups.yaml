@@ -5,7 +5,7 @@ metadata:
   name: storebackups.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "0ce8c739843ae041"
+    storecluster.io/schema-hash: "02a38ce08411a7fb"
 spec:
   group: storecluster.io
   names:
@@ -107,7 +107,10 @@ spec:
                   description: The StoreCluster that it is of, as it was when it began.
                 clusterID:
                   type: string
-                  description: The store's id of that cluster, for spec.bootstrap.restore.clusterID.
+                  description: The status.clusterID of that StoreCluster.
+                backupSetID:
+                  type: string
+                  description: Identifies that cluster's backups at the location, for backupSetID in a restore. Set when it succeeds.
                 source:
                   type: object
                   properties:

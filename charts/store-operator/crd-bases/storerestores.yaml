@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: f01ed3ad599f7b02
+    storecluster.io/schema-hash: "1834cdff76039fd7"
 spec:
   group: storecluster.io
   names:
@@ -288,9 +288,9 @@ spec:
                   required:
                     - name
                   description: "The Secret, in the same namespace, with the key that reads the backups. When absent and there is no from: the one that they are encrypted with. Backups for a public key need another one here, with the private key; delete that Secret afterwards."
-                clusterID:
+                backupSetID:
                   type: string
-                  description: "The store's id (hexadecimal, status.clusterID) of the cluster that was backed up. When absent, the StoreCluster's own as it is now; give the one before, status.formerClusterID, for a moment before an earlier StoreRestore. Example: 8e9e05c52164694d."
+                  description: "Selects one cluster's backups: status.backupSetID of a StoreBackup, or a cluster ID. By default the StoreCluster's current backups; use its status.formerClusterID for a time before an earlier restore. Example: 8e9e05c52164694d."
                   pattern: "^[0-9a-f]{1,16}$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[0-9a-f]{1,16}$')"
@@ -340,13 +340,13 @@ spec:
               x-kubernetes-validations:
                 - rule: "!has(self.backupRef) || !has(self.from)"
                   message: a restore is from a StoreBackup or from a location, and not from both
-                - rule: "!has(self.backupRef) || !has(self.clusterID)"
-                  message: a restore from a StoreBackup has its clusterID from there; leave it out
+                - rule: "!has(self.backupRef) || !has(self.backupSetID)"
+                  message: a restore from a StoreBackup has its backupSetID from there; leave it out
                 - rule: "!has(self.time) || !has(self.revision)"
                   message: there are time and revision; give one of them, or neither for the latest
-                - rule: "!has(self.member) || !(has(self.backupRef) || has(self.from) || has(self.clusterID) || has(self.time) || has(self.revision))"
-                  message: "a restore from a member's disk takes all that is on it: leave backupRef, from, clusterID, time and revision out"
-                - rule: "self.clusterRef == oldSelf.clusterRef && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) || self.safetyBackup == oldSelf.safetyBackup) && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) && (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef == oldSelf.encryptionKeySecretRef) && has(self.clusterID) == has(oldSelf.clusterID) && (!has(self.clusterID) || self.clusterID == oldSelf.clusterID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)"
+                - rule: "!has(self.member) || !(has(self.backupRef) || has(self.from) || has(self.backupSetID) || has(self.time) || has(self.revision))"
+                  message: "a restore from a member's disk takes all that is on it: leave backupRef, from, backupSetID, time and revision out"
+                - rule: "self.clusterRef == oldSelf.clusterRef && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) || self.safetyBackup == oldSelf.safetyBackup) && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) && (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef == oldSelf.encryptionKeySecretRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)"
                   message: "a StoreRestore cannot be changed but for confirm: make another one"
               description: What is wanted. Nothing of it can be changed but confirm.
             status:
@@ -688,9 +688,9 @@ spec:
                       required:
                         - name
                       description: The Secret, in the same namespace, with the key that reads them. A StoreBackup knows which it was encrypted with. Backups for a public key need another one here, with the private key; delete that Secret afterwards. For backups that are not encrypted it is absent.
-                    clusterID:
+                    backupSetID:
                       type: string
-                      description: "The store's id (hexadecimal, status.clusterID) of the cluster that was backed up. Needed where there are backups of several: without it the restore fails and lists them. Example: 8e9e05c52164694d."
+                      description: "Selects one cluster's backups if the location holds several: status.backupSetID of one of its StoreBackups, or its status.clusterID if no copy of it shares the location. Example: 8e9e05c52164694d."
                       pattern: "^[0-9a-f]{1,16}$"
                       maxLength: 16
                     time:
@@ -744,7 +744,10 @@ spec:
                       description: The StoreCluster that it is of, as it was when it began.
                     clusterID:
                       type: string
-                      description: The store's id of that cluster, for spec.bootstrap.restore.clusterID.
+                      description: The status.clusterID of that StoreCluster.
+                    backupSetID:
+                      type: string
+                      description: Identifies that cluster's backups at the location, for backupSetID in a restore. Set when it succeeds.
                     source:
                       type: object
                       properties:

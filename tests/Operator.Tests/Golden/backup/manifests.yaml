@@ -101,6 +101,7 @@ apiVersion: v1
 data:
   username: c3RvcmUtb3BlcmF0b3I=
   password: dGhyb3du
+  setup-password: M2MyNTllZDNkZWIzZTI3Y2I4MzI3M2FjMzc2MjFkZjhhYmM3NmQ2ZjczZDAwZDMyY2ZlYmIyZDRkYTVjYzM1Zg==
 immutable: true
 kind: Secret
 metadata:
@@ -151,8 +152,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "60dd451ef7f829a6"
-    storecluster.io/checksum: "401e6859e5aadbc5"
+    storecluster.io/applied: "1cc5445883108dd9"
+    storecluster.io/checksum: "03a174e0e8e9dd56"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -179,7 +180,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "835922b357ccb337"
+        storecluster.io/render: "0b9e8e3fbae75649"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -212,6 +213,8 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
             - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
@@ -222,6 +225,7 @@ spec:
             - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
             - "--peer-client-cert-auth"
             - "--peer-skip-client-san-verification"
+            - "--require-auth"
           command:
             - /app/store
           env:
@@ -229,6 +233,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: STORE_AUTH_SETUP_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  key: setup-password
+                  name: orders-operator-login
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -260,6 +269,13 @@ spec:
             initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -463,8 +479,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "3dcbbe20af750ef2"
-    storecluster.io/checksum: "9beea3d219cf9017"
+    storecluster.io/applied: f1f983071d487133
+    storecluster.io/checksum: "5ed6a8e38a84adae"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -491,7 +507,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "835922b357ccb337"
+        storecluster.io/render: "0b9e8e3fbae75649"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -524,6 +540,8 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
             - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
@@ -534,6 +552,7 @@ spec:
             - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
             - "--peer-client-cert-auth"
             - "--peer-skip-client-san-verification"
+            - "--require-auth"
           command:
             - /app/store
           env:
@@ -541,6 +560,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: STORE_AUTH_SETUP_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  key: setup-password
+                  name: orders-operator-login
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -572,6 +596,13 @@ spec:
             initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

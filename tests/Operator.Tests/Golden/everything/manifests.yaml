@@ -104,6 +104,7 @@ apiVersion: v1
 data:
   username: c3RvcmUtb3BlcmF0b3I=
   password: dGhyb3du
+  setup-password: M2MyNTllZDNkZWIzZTI3Y2I4MzI3M2FjMzc2MjFkZjhhYmM3NmQ2ZjczZDAwZDMyY2ZlYmIyZDRkYTVjYzM1Zg==
 immutable: true
 kind: Secret
 metadata:
@@ -131,8 +132,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "7a32fae86d5127d5"
-    storecluster.io/checksum: "5886894fdc6d4c4d"
+    storecluster.io/applied: "86b6d9e21f74b41e"
+    storecluster.io/checksum: cbadb8163fe2fc87
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -159,7 +160,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "32549294674b0a2b"
+        storecluster.io/render: b4cc09fdda8a1ed9
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -216,6 +217,7 @@ spec:
             - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
             - "--peer-client-cert-auth"
             - "--peer-skip-client-san-verification"
+            - "--require-auth"
           command:
             - /app/store
           env:
@@ -223,6 +225,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: STORE_AUTH_SETUP_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  key: setup-password
+                  name: orders-operator-login
             - name: TZ
               value: UTC
           image: "registry.example:5000/team/store:1.4.2"
@@ -380,8 +387,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "002ff3d5f5ab0563"
-    storecluster.io/checksum: "92809b01c85db1b1"
+    storecluster.io/applied: "9b51326236b420c6"
+    storecluster.io/checksum: "1865797f556a56fe"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -408,7 +415,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "32549294674b0a2b"
+        storecluster.io/render: b4cc09fdda8a1ed9
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -465,6 +472,7 @@ spec:
             - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
             - "--peer-client-cert-auth"
             - "--peer-skip-client-san-verification"
+            - "--require-auth"
           command:
             - /app/store
           env:
@@ -472,6 +480,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: STORE_AUTH_SETUP_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  key: setup-password
+                  name: orders-operator-login
             - name: TZ
               value: UTC
           image: "registry.example:5000/team/store:1.4.2"

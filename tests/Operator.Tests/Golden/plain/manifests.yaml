@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "94f18b4b5c5c98a2"
-    storecluster.io/checksum: "25ca3dbeff5416a5"
+    storecluster.io/applied: "6edea02e5f827bc8"
+    storecluster.io/checksum: "31e4659df81a675a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: b8faaac066a49e23
+        storecluster.io/render: "2c59ebd75e87e3c1"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -165,6 +165,8 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
             - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
@@ -213,6 +215,13 @@ spec:
             initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -306,8 +315,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "4529871c70f80ab0"
-    storecluster.io/checksum: "4ba86e863e8ee1b9"
+    storecluster.io/applied: "9e04d29595e2328a"
+    storecluster.io/checksum: "89eaa5f8c98427d9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -334,7 +343,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: b8faaac066a49e23
+        storecluster.io/render: "2c59ebd75e87e3c1"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -366,6 +375,8 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
             - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
@@ -414,6 +425,13 @@ spec:
             initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

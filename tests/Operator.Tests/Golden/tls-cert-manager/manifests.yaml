@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: fffe4584999d5822
-    storecluster.io/checksum: "9dfb3bad35b6004d"
+    storecluster.io/applied: b0eaa062cd9000f7
+    storecluster.io/checksum: "2517f758db1dfe6a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "7af308903bde89f9"
+        storecluster.io/render: aa88395bbd4d8925
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -165,6 +165,8 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
             - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
@@ -212,6 +214,13 @@ spec:
             initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -305,8 +314,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "5928b126dc4a7e1a"
-    storecluster.io/checksum: baae0902e95f730f
+    storecluster.io/applied: "6bb243cf624978a3"
+    storecluster.io/checksum: f0bab66762f727cf
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -333,7 +342,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "7af308903bde89f9"
+        storecluster.io/render: aa88395bbd4d8925
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -365,6 +374,8 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
             - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
@@ -412,6 +423,13 @@ spec:
             initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

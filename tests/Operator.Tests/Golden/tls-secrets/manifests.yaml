@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "4beb7f392318527a"
-    storecluster.io/checksum: "88869104c01d9e2a"
+    storecluster.io/applied: "7ba3479394b02177"
+    storecluster.io/checksum: c94851fd7bf98b82
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: ce7cfc050a399658
+        storecluster.io/render: "07119b0441691d0a"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -165,6 +165,8 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
             - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
@@ -213,6 +215,13 @@ spec:
             initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -306,8 +315,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "8fff92a476ba5436"
-    storecluster.io/checksum: "147d802ab471a87a"
+    storecluster.io/applied: a3d4c3b9b5784d67
+    storecluster.io/checksum: cb174698cf63309f
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -334,7 +343,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: ce7cfc050a399658
+        storecluster.io/render: "07119b0441691d0a"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -366,6 +375,8 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
             - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
             - "--key-file=/etc/store/tls/client/tls.key"
@@ -414,6 +425,13 @@ spec:
             initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

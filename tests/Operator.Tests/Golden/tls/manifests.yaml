@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: fc8ef847123d5605
-    storecluster.io/checksum: cfcaaa6cab307e53
+    storecluster.io/applied: e6673d7c42ac860e
+    storecluster.io/checksum: fbd927c0d74f7473
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "1a671cc05543c047"
+        storecluster.io/render: acf6b484041b5b6f
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -165,6 +165,8 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=new"
             - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
             - "--log-level=warn"
             - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
@@ -214,6 +216,13 @@ spec:
             initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -307,8 +316,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "6e8de203e1c39e59"
-    storecluster.io/checksum: "0c21c72f4caced90"
+    storecluster.io/applied: "5377adaef1cb0f82"
+    storecluster.io/checksum: "32b37532e41b506b"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -335,7 +344,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "1a671cc05543c047"
+        storecluster.io/render: acf6b484041b5b6f
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -367,6 +376,8 @@ spec:
             - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
             - "--initial-cluster-state=existing"
             - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
             - "--log-level=warn"
             - "--listen-client-urls=https://0.0.0.0:2379"
             - "--cert-file=/etc/store/tls/client/tls.crt"
@@ -416,6 +427,13 @@ spec:
             initialDelaySeconds: 4
             periodSeconds: 3
             timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
