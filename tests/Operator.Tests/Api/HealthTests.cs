@@ -34,7 +34,7 @@ public sealed class HealthTests
         ["a pod is unschedulable"] = (() => Three().Member(2, Unschedulable).View(), Waiting, Failed),
         ["no quorum"] = (() => Three().NoQuorum().View(), Waiting, Failed),
         ["the quorum is lost"] = (() => Stopped(Three(), hasClaims: false).View(), Waiting, Failed),
-        ["an invalid spec"] = (() => Three(spec => spec with { Image = "a:1", Version = "2" }).View(), Failed, Failed),
+        ["an invalid spec"] = (() => Three(InvalidSpecs.Of).View(), Failed, Failed),
         ["suspending"] = (() => Three(spec => spec with { Suspend = true }).View(), Waiting, Failed),
         ["suspended, with its budget"] = (() => Suspended(), Waiting, Failed),
         ["suspended"] = (() => Suspended() with { Budgets = [] }, Done, Done),

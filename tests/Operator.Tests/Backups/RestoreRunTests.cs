@@ -501,7 +501,7 @@ public sealed class RestoreRunTests
             Status = new StoreBackupStatus
             {
                 Phase = StoreBackupStatus.Succeeded,
-                ClusterId = "beef",
+                BackupSetId = "beef",
                 Revision = 7,
                 Source = source,
             },
