@@ -23,7 +23,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Every_mutable_field_of_every_child_object_comes_back_and_then_nothing_is_written()
+    public async Task Every_mutable_field_of_every_child_object_comes_back()
     {
         plane.Require();
         foreach (var file in new[] { "certificates.yaml", "podmonitors.yaml" })
@@ -64,7 +64,6 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
         Assert.Contains(events.Items, item =>
             item is { Reason: "DriftCorrected", Note: "Service edited: restored spec.selector.extra" }
         );
-        await RequireNoWritesAfterRestartAsync();
         await DeleteAsync("issued");
         await DeleteAsync("edited");
         Assert.Equal("", string.Join(' ', unchanged.Where(field => !Immutable().IsMatch(field))));
@@ -154,15 +153,27 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
                 : Task.CompletedTask
         );
 
-    async Task RequireNoWritesAfterRestartAsync()
+    /// <summary>Every write to a child object, and every dry run, is a step.</summary>
+    [Fact]
+    public async Task A_restarted_operator_takes_no_step_for_the_defaults_that_Kubernetes_has_added()
     {
+        plane.Require();
+        await using (new OperatorProcess("one", plane.Namespace))
+        {
+            await CreateAsync("rested", """ "paused": false """);
+            await BootstrapAsync("rested");
+            await UntilAsync<StoreCluster>("rested", cluster =>
+                cluster.Status!.Blocked is [{ Reason: Reason.NoQuorum }]
+            );
+        }
+
         await using var process = new OperatorProcess("one", plane.Namespace);
         using var http = new HttpClient();
         var metrics = "";
         await ControlPlane.UntilAsync("it has reconciled several times", async () =>
         {
             await PatchAsync<StoreCluster>(
-                "edited",
+                "rested",
                 $$"""{"metadata": {"annotations": {"touched": "{{Guid.NewGuid()}}"} } }"""
             );
             try
@@ -179,7 +190,14 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
                     .Sum(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)) >= 10;
         });
         Assert.Contains("method=\"GET\"", metrics, StringComparison.Ordinal);
-        Assert.False(Writes().IsMatch(metrics), process.Log);
+        output.WriteLine(
+            string.Join(
+                '\n',
+                metrics.Split('\n').Where(line => line.Contains("requests_total", StringComparison.Ordinal))
+            )
+        );
+        Assert.False(metrics.Contains("storeoperator_steps_total{", StringComparison.Ordinal), process.Log);
+        await DeleteAsync("rested");
     }
 
     async Task BootstrapAsync(string cluster)
@@ -240,8 +258,4 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
 
     [GeneratedRegex(@"^controller_runtime_reconcile_total\S* (\d+)", RegexOptions.Multiline)]
     private static partial Regex Reconciles();
-
-    /// <summary>The Lease is renewed with PUT.</summary>
-    [GeneratedRegex("method=\"(POST|PATCH|DELETE)\"")]
-    private static partial Regex Writes();
 }

@@ -23,6 +23,8 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
     /// <summary>Assigned by Kubernetes, not set by the operator.</summary>
     static readonly string[] Assigned = ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "nodePort"];
 
+    JsonObject? original;
+
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     /// <summary>Pods and PVCs get their spec from a template, and the operator sets only their labels.</summary>
@@ -56,7 +58,7 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
     /// <returns>False if the API server rejected the edit, or it changed nothing.</returns>
     async Task<bool> TryAsync(JsonNode patch)
     {
-        var before = await ReadAsync();
+        var before = original ??= await ReadAsync();
         if (await SendAsync(plane, path, patch) is not { } after || JsonNode.DeepEquals(Content(after), before))
             return false;
         await edited();

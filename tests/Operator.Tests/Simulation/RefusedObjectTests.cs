@@ -164,7 +164,7 @@ public sealed class RefusedObjectTests
         simulation.Run(TimeSpan.FromMinutes(2));
         Assert.InRange(simulation.Writes.Writes.Count - writes, 0, 20);
         Assert.True(simulation.Says(Orders, ConditionTypes.Ready, "True"));
-        Assert.Equal(Reason.ChangeReverted, Reasons.Of(simulation.Condition(Orders, ConditionTypes.Stalled)));
+        Assert.Null(simulation.Condition(Orders, ConditionTypes.Stalled));
     }
 
     [Fact]
@@ -185,6 +185,8 @@ public sealed class RefusedObjectTests
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Orders)
         );
+        simulation.Run(TimeSpan.FromMinutes(2));
+        Assert.Equal(Reason.ChangeReverted, Reasons.Of(simulation.Condition(Orders, ConditionTypes.Stalled)));
     }
 
     [Fact]
