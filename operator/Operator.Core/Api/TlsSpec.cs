@@ -130,8 +130,7 @@ public sealed record IssuerSpec
     [JsonPropertyName("certManager")]
     [Doc(
         "cert-manager signs: the operator makes a Certificate for each member, for itself and for"
-            + " applications, and cert-manager keeps their Secrets. Replacing the authority itself, with an overlap,"
-            + " is its issuer's concern."
+            + " applications, and cert-manager keeps their Secrets. The issuer is responsible for rotating its CA."
     )]
     public CertManagerSpec? CertManager { get; init; }
 

@@ -31,9 +31,12 @@ static class AuthorityRotation
             };
 
         if (authority.Next is not null)
-            return Journal(side, Start(RotationStatus.Announcing, authority.Current.Key, "it was under way"));
+            return Journal(
+                side,
+                Start(RotationStatus.Announcing, authority.Current.Key, "an earlier rotation is resumed")
+            );
         if (authority.Previous is { } previous)
-            return Journal(side, Start(RotationStatus.Reissuing, previous.Key, "it was under way"));
+            return Journal(side, Start(RotationStatus.Reissuing, previous.Key, "an earlier rotation is resumed"));
         var reason = WhyRotate(view, authority.Current);
         return reason is null ? null : Journal(side, Start(RotationStatus.Announcing, authority.Current.Key, reason));
     }
@@ -45,7 +48,7 @@ static class AuthorityRotation
         if (view.ObservedAt < current.NotBefore)
             return "it is not valid yet: the clock that it was signed by was ahead";
         if (view.ObservedAt >= current.RenewAt)
-            return "it is old";
+            return "two thirds of its lifetime have passed";
         return
             view.Spec.Tls.RotateCABefore is { } text
             && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var parsed)

@@ -95,7 +95,7 @@ static class CertificateRules
         var leaf = CertificateSecret.Leaf(secret);
         var signer = Signer(diagnosis, wanted, leaf, authority);
         if (Flaw(view, wanted, leaf, signer) is { } flaw && signer.KeyPem is not null)
-            return new Step.IssueCertificate(wanted, signer, authority.Bundle, flaw);
+            return new Step.IssueCertificate(wanted, signer, authority.Bundle, flaw) { IsRenewal = leaf is not null };
         return leaf is null || OwnedSecret.Text(secret!, CertificateSecret.AuthorityEntry) == authority.Bundle
             ? null
             : new Step.Apply(
@@ -162,13 +162,13 @@ static class CertificateRules
         if (leaf?.KeyPem is null)
             return "it is missing";
         if (leaf.SignedBy != signer.Key)
-            return "its authority is not the one in use";
+            return "its CA is being rotated";
         if (!leaf.Names.Order(StringComparer.Ordinal).SequenceEqual(wanted.Names.Order(StringComparer.Ordinal)))
             return "its names have changed";
         // It is never valid before its authority.
         if (view.ObservedAt < leaf.NotBefore && view.ObservedAt >= signer.NotBefore)
             return "it is not valid yet: the clock that it was signed by was ahead";
-        return view.ObservedAt >= leaf.RenewAt ? "it is old" : null;
+        return view.ObservedAt >= leaf.RenewAt ? "two thirds of its lifetime have passed" : null;
     }
 
     /// <summary>Before there are members nothing is begun that could not be finished; members that run go on with what

@@ -36,6 +36,8 @@ public abstract partial record Step
     public sealed record IssueCertificate(WantedCertificate Wanted, Certificate Signer, string Bundle, string Why)
         : CertificateChange
     {
+        public bool IsRenewal { get; init; }
+
         public override string ToString() => $"IssueCertificate {Wanted.Secret}: {Why}";
     }
 

@@ -7,12 +7,11 @@ static class StepText
         step switch
         {
             Step.Apply apply => $"applying {apply.Object.Kind} {apply.Object.Metadata.Name}",
-            Step.MintAuthority mint =>
-                $"making {(mint.Beside is null ? "an" : "the next")} authority for {mint.Side.Word()} certificates",
+            Step.MintAuthority mint => $"creating a {mint.Side.Word()} CA",
             Step.IssueCertificate issue => $"signing certificate {issue.Wanted.Secret}: {issue.Why}",
             Step.Rotate rotate =>
-                $"replacing the {rotate.Side.Word()} authority ({rotate.Rotation.Phase}): {rotate.Rotation.Reason}",
-            Step.FinishRotation rotated => $"the {rotated.Side.Word()} authority is replaced",
+                $"rotating the {rotate.Side.Word()} CA ({rotate.Rotation.Phase}): {rotate.Rotation.Reason}",
+            Step.FinishRotation rotated => $"the {rotated.Side.Word()} CA was rotated",
             Step.DeleteManagedCertificate delete => $"deleting Certificate {delete.Certificate}",
             Step.RefreshPod refresh => $"bringing new certificates to {refresh.Pod}",
             Step.TellSwitchOver { SwitchOver: true } => "taking etcd's place",

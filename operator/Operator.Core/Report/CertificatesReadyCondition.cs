@@ -3,7 +3,7 @@ namespace Operator.Core;
 /// <summary>True when every certificate exists and is valid. The reason reports what is in progress.</summary>
 static class CertificatesReadyCondition
 {
-    public static ConditionValue? Judge(Diagnosis diagnosis)
+    public static ConditionValue Judge(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.SecretsRefused is { } refused)
@@ -20,7 +20,7 @@ static class CertificatesReadyCondition
                 return new ConditionValue(
                     "False",
                     Reason.CertificatePending,
-                    $"certificate {wanted.Secret} is being signed"
+                    $"certificate {wanted.Secret} is being issued"
                 );
             if (leaf.NotAfter <= view.ObservedAt)
                 return new ConditionValue(
@@ -49,19 +49,13 @@ static class CertificatesReadyCondition
                 return new ConditionValue(
                     "True",
                     Reason.CertificateNotLoaded,
-                    $"{loading.Name} has yet to show its {side.Word()} certificate"
+                    $"{loading.Name} has not loaded its current {side.Word()} certificate"
                 );
         }
 
         var leftOut = diagnosis.Members.Select(member => CertificateNames.LeftOut(view, member.Name));
         if (leftOut.OfType<string>().FirstOrDefault() is { } name)
             return new ConditionValue("True", Reason.CertificateNameDenied, name);
-        return new ConditionValue(
-            "True",
-            Reason.CertificatesIssued,
-            diagnosis.Members.Any(member => member.Ready)
-                ? "every certificate is there, and each member that serves shows its own"
-                : "every certificate is there; no member serves yet, so none was seen to show its own"
-        );
+        return new ConditionValue("True", Reason.CertificatesIssued, "all certificates are valid");
     }
 }

@@ -11,7 +11,7 @@ public sealed class AuthorityRotationTests
 
     [Theory]
     [InlineData(199, null, null)]
-    [InlineData(200, null, "it is old")]
+    [InlineData(200, null, "two thirds of its lifetime have passed")]
     [InlineData(1, "2026-11-23T10:00:00Z", "spec.tls.rotateCABefore is 2026-11-23T10:00:00Z")]
     [InlineData(1, "2026-11-21T10:00:00Z", null)]
     [InlineData(1, "2026-11-24T10:00:00Z", null)]
@@ -123,7 +123,7 @@ public sealed class AuthorityRotationTests
     {
         var world = Promoted();
         var issue = Assert.IsType<Step.IssueCertificate>(world.Plan().Step);
-        Assert.Equal(("orders-1-peer-tls", "its authority is not the one in use"), (issue.Wanted.Secret, issue.Why));
+        Assert.Equal(("orders-1-peer-tls", "its CA is being rotated"), (issue.Wanted.Secret, issue.Why));
         world.IssueAll(Side, World.Now);
         Assert.Equal(Reason.CertificateNotLoaded, Assert.Single(world.Plan().Blocked).Reason);
         foreach (var member in new[] { 1, 2, 3 })

@@ -133,7 +133,7 @@ public sealed class CertificateRulesTests
         var world = new TlsWorld(3);
         world.Issue(WantedCertificate.Of(Diagnosis.Of(world.View()), TlsSide.Peer).Last(), World.Now.AddDays(-days));
         var issue = world.Plan().Step as Step.IssueCertificate;
-        Assert.Equal(renewed ? "it is old" : null, issue?.Why);
+        Assert.Equal(renewed ? "two thirds of its lifetime have passed" : null, issue?.Why);
     }
 
     [Fact]
@@ -274,5 +274,23 @@ public sealed class CertificateRulesTests
         world.Issue(WantedCertificate.Of(Diagnosis.Of(world.View()), TlsSide.Peer).Last(), World.Now.AddDays(-5));
         var next = world.Report().Tls!.NextRenewal!;
         Assert.Equal(("orders-3-peer-tls", World.Now.AddDays(25)), (next.Name, next.NotAfter));
+    }
+
+    [Fact]
+    public void The_first_issuance_is_not_a_renewal_and_records_no_event()
+    {
+        using var simulation = new Simulation();
+        simulation.Apply("orders", Scenario.Spec(1));
+        simulation.RunUntilSettled("orders");
+        int Renewals()
+        {
+            simulation.SendEvents();
+            return simulation.Table.List("events").Count(one => (string?)one["reason"] == "CertificateRenewed");
+        }
+
+        Assert.Equal(0, Renewals());
+        simulation.Apply("orders", Scenario.Spec(1) with { Tls = new() { ExtraSans = ["store.example"] } });
+        simulation.RunUntilSettled("orders");
+        Assert.Equal(1, Renewals());
     }
 }
