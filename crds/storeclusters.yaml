@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "80b536772629aa10"
+    storecluster.io/schema-hash: "3b137c4389cf2ea4"
 spec:
   group: storecluster.io
   names:
@@ -1051,7 +1051,7 @@ spec:
                                   maximum: 876000
                               required:
                                 - issuerRef
-                              description: "cert-manager signs: the operator makes a Certificate for each member, for itself and for applications, and cert-manager keeps their Secrets. Replacing the authority itself, with an overlap, is its issuer's concern."
+                              description: "cert-manager signs: the operator makes a Certificate for each member, for itself and for applications, and cert-manager keeps their Secrets. The issuer is responsible for rotating its CA."
                           x-kubernetes-map-type: atomic
                           x-kubernetes-validations:
                             - rule: "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1"
@@ -1167,7 +1167,7 @@ spec:
                                   maximum: 876000
                               required:
                                 - issuerRef
-                              description: "cert-manager signs: the operator makes a Certificate for each member, for itself and for applications, and cert-manager keeps their Secrets. Replacing the authority itself, with an overlap, is its issuer's concern."
+                              description: "cert-manager signs: the operator makes a Certificate for each member, for itself and for applications, and cert-manager keeps their Secrets. The issuer is responsible for rotating its CA."
                           x-kubernetes-map-type: atomic
                           x-kubernetes-validations:
                             - rule: "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1"

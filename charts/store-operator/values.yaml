@@ -118,7 +118,7 @@ resources:
     cpu: 50m
     memory: 128Mi
   limits:
-    memory: 256Mi
+    memory: 512Mi
 
 priorityClassName: ""
 nodeSelector: {}

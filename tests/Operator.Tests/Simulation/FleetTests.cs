@@ -22,9 +22,9 @@ public sealed class FleetTests(ITestOutputHelper output)
     /// nobody reads one.</summary>
     const long KubeConfigBytes = 13 << 20;
 
-    /// <summary>What a process may take, in physical memory, at any moment. In a pod 200 StoreClusters take 190 to 203
-    /// MiB; the rest is for a busy machine.</summary>
-    static readonly long MemoryLimit = KubeConfigBytes + (215L << 20) * Math.Max(1, Clusters / 200);
+    /// <summary>The limit for the peak of physical memory. 200 StoreClusters with 600 mTLS connections and 2,000
+    /// Secrets take 257 MiB; the rest is a margin for a busy machine.</summary>
+    static readonly long MemoryLimit = KubeConfigBytes + (275L << 20) * Math.Max(1, Clusters / 200);
 
     /// <summary>Addresses that the members of no other run on this machine have.</summary>
     static readonly string Network = $"127.{64 + Environment.ProcessId % 128}";
@@ -34,7 +34,7 @@ public sealed class FleetTests(ITestOutputHelper output)
     /// <summary>In a simulated Kubernetes: first as the operator's code on virtual time, then as its process, by the
     /// clock and over sockets.</summary>
     [Fact]
-    public async Task Two_hundred_clusters_at_rest_cost_no_write_and_a_process_of_some_200_MiB()
+    public async Task Two_hundred_clusters_at_rest_cost_no_write_and_less_than_275_MiB()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "reads a process's memory from /proc");
         using var simulation = new Simulation(
