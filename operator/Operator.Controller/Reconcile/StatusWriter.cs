@@ -38,8 +38,11 @@ sealed class StatusWriter(
         if (Changed(cluster, status, ConditionTypes.Ready) is { } ready)
         {
             Log.ReadyChanged(log, ObjectCache<StoreCluster>.KeyOf(cluster), ready.Status, ready.Reason, ready.Message);
-            Tell(cluster, ready);
-            if (Reasons.Of(ready) == Reason.ClusterIdConflict)
+            // A pod's fault often passes on retry, so it is a warning only once it stalls the cluster.
+            var reason = Reasons.Of(ready);
+            if (reason.Class != ReasonClass.NeedsAction || status.Members?.Any(one => one.Reason == reason) != true)
+                Tell(cluster, ready);
+            if (reason == Reason.ClusterIdConflict)
                 Telemetry.InvariantViolated(Telemetry.OneIdentity);
         }
 

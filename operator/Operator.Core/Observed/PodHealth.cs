@@ -65,8 +65,7 @@ public static class PodHealth
             return new Health(
                 MemberState.Missing,
                 Reason.PodMissing,
-                $"pod {member.Pod} does not exist yet; should it stay so, kubectl describe statefulset"
-                    + $" {member} says why (a quota, say, or a ServiceAccount that is not there)"
+                $"waiting for StatefulSet {member} to create pod {member.Pod}"
             );
         if (pod.Metadata.DeletionTimestamp is not null)
             return new Health(MemberState.NotReady, Reason.PodTerminating, $"pod {member.Pod} is being deleted");

@@ -16,7 +16,16 @@ static class DegradedCondition
             return AvailableCondition.Judge(diagnosis) with { Status = "True" };
         var (ready, voters) = (diagnosis.HealthyVoters.Count(), diagnosis.Voters.Count());
         var tolerance = $"{ready} members are ready, {Math.Max(0, ready - Numbers.Quorum(voters))} more may fail";
-        if (diagnosis.Voters.FirstOrDefault(one => !one.Ready && one.Health.State != MemberState.Leaving) is { } down)
+        // A new member can be promoted before its pod passes the readiness probe.
+        var joining = ReadyCondition.Ongoing(diagnosis) is Reason.Bootstrapping or Reason.AddingMember
+            ? diagnosis.Voters.LastOrDefault()
+            : null;
+        if (
+            diagnosis.Voters.FirstOrDefault(one =>
+                !one.Ready && one.Health.State != MemberState.Leaving && one != joining
+            ) is
+            { } down
+        )
             return new("True", down.Health.Reason, $"{tolerance}; {down.Health.Message}");
         // A lost member is removed before its replacement is ready.
         return

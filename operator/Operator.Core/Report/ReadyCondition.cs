@@ -62,21 +62,27 @@ static class ReadyCondition
     static ConditionValue Unavailable(Diagnosis diagnosis, ConditionValue outage)
     {
         var message = outage.Reason == Reason.NoQuorum ? FirstUnready(diagnosis) ?? outage.Message : outage.Message;
-        // Only a single member is unavailable during an update.
-        return Ongoing(diagnosis) is { } change && (change != Reason.Updating || diagnosis.Members.Count == 1)
+        // Only a single member is unavailable during an update or when a member joins it.
+        return
+            Ongoing(diagnosis) is { } change
+            && (change is not (Reason.Updating or Reason.AddingMember) || diagnosis.Members.Count == 1)
             ? Not(outage.Reason is Reason.NoQuorum or Reason.NoEndpoints ? change : outage.Reason, message)
             : Not(outage.Reason, message);
     }
 
     /// <summary>The requested change that explains why members are not ready. Keeping it as the reason until the
     /// cluster is ready gives one Normal event per change, and no warning for planned downtime.</summary>
-    static Reason? Ongoing(Diagnosis diagnosis) =>
+    internal static Reason? Ongoing(Diagnosis diagnosis) =>
         Reasons.Of(Conditions.Find(diagnosis.View.Status.Conditions, ConditionTypes.Ready)) switch
         {
             Reason.Suspending or Reason.Suspended or Reason.Resuming => Reason.Resuming,
             Reason.Bootstrapping or Reason.SwitchingOver => Reason.Bootstrapping,
             Reason.Restoring => Reason.Restoring,
             Reason.Updating => Reason.Updating,
+            Reason.AddingMember => Reason.AddingMember,
+            // These often pass on retry. Without a stable template, the members have never all been ready.
+            Reason.MountFailed or Reason.ProvisioningFailed when diagnosis.View.Status.Update is null =>
+                Reason.Bootstrapping,
             _ => null,
         };
 

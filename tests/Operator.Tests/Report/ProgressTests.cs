@@ -51,6 +51,19 @@ public sealed class ProgressTests
     }
 
     [Fact]
+    public void A_pod_fault_that_passes_within_its_grace_period_causes_no_warning()
+    {
+        using var simulation = new Simulation();
+        simulation.Kubernetes.MissingImages.Add(Simulation.Image);
+        simulation.Apply(Orders, Scenario.Spec(3));
+        Until(simulation, () => simulation.ReasonOf(Orders) == Reason.ImagePullFailed);
+        simulation.Kubernetes.MissingImages.Clear();
+        simulation.RunUntilSettled(Orders);
+        simulation.SendEvents();
+        Assert.Empty(Warnings(simulation));
+    }
+
+    [Fact]
     public void The_status_of_a_healthy_cluster_fits_on_one_screen()
     {
         using var simulation = Serving();
