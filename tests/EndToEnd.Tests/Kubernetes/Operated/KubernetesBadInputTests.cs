@@ -209,7 +209,8 @@ public sealed class KubernetesBadInputTests(KubernetesDemo demo, ITestOutputHelp
 
     internal static async Task HasEventAsync(string @namespace, string name, string reason)
     {
-        var deadline = DateTime.UtcNow + TimeSpan.FromSeconds(30);
+        // A fault of a pod is a warning only after its grace period, which is up to a minute here.
+        var deadline = DateTime.UtcNow + TimeSpan.FromSeconds(90);
         while (
             (
                 await Kubectl.RunAsync(
