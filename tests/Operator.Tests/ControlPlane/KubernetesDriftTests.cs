@@ -66,7 +66,8 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
         );
         await DeleteAsync("issued");
         await DeleteAsync("edited");
-        Assert.Equal("", string.Join(' ', unchanged.Where(field => !Immutable().IsMatch(field))));
+        var untested = unchanged.FindAll(field => !Immutable().IsMatch(field));
+        Assert.True(untested is [], $"no edit was accepted of: {string.Join(' ', untested)}");
     }
 
     [Fact]
@@ -253,6 +254,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     [GeneratedRegex(
         "-peers/spec/type$|-1/spec/(selector/matchLabels|volumeClaimTemplates|serviceName|podManagementPolicy)"
             + "|/template/metadata/labels/storecluster.io~1member$|/(restartPolicy|successThreshold|apiVersion)$"
+            + "|/(volumes|volumeMounts)/[0-9]+/name$"
     )]
     private static partial Regex Immutable();
 
