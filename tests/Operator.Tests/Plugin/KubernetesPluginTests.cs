@@ -65,10 +65,10 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         );
         var typo = await plugin.RunAsync("check -f -", Manifest("typo", "{replica: 3}"));
         Assert.Contains("spec.replica", typo.Error, StringComparison.Ordinal);
-        const string Window = "{schedule: '0 3 * * *', timeZone: Mars/Olympus, durationSeconds: 3600}";
-        var zone = await plugin.RunAsync("check -f -", Manifest("zone", $"{{update: {{windows: [{Window}]}}}}"));
-        Assert.Contains("StoreCluster zone: spec.update.windows[0].timeZone", zone.Output, StringComparison.Ordinal);
-        Assert.Equal((1, 1), (typo.ExitCode, zone.ExitCode));
+        const string Window = "{schedule: '0 0 30 2 *', durationSeconds: 3600}";
+        var never = await plugin.RunAsync("check -f -", Manifest("never", $"{{update: {{windows: [{Window}]}}}}"));
+        Assert.Contains("StoreCluster never: spec.update.windows[0].schedule", never.Output, StringComparison.Ordinal);
+        Assert.Equal((1, 1), (typo.ExitCode, never.ExitCode));
         Assert.DoesNotContain("exec", plugin.Calls, StringComparison.Ordinal);
         Assert.Empty(await ListAsync("storeclusters"));
     }
@@ -453,6 +453,8 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     static V1PodSpec Pod(string scheme = "https") =>
         new()
         {
+            // Never scheduled: a kubelet would overwrite the status that the test sets.
+            SchedulerName = "none",
             Containers =
             [
                 new()

@@ -51,8 +51,8 @@ public sealed class KubernetesReconcileTests(KubernetesDemo demo)
             status => OperatedCluster.Condition(status, "Available") == "True",
             Name
         );
-        await using var fresh = new WritingClient(endpoint);
-        await fresh.AnsweredAsync();
+        // On a new connection: the writing client's connection may have outlived the edit.
+        (await endpoint.EtcdctlAsync(["put", "greeting", "hello"])).Succeeded();
         await Kubectl.UntilAsync(
             async () =>
                 (await Kubectl.RunAsync("get", "events", "--field-selector=reason=DriftCorrected")).Contains(
