@@ -3,7 +3,8 @@ namespace Operator.Core;
 /// <summary>Present while the cluster tolerates fewer failures than it should, whatever the cause.</summary>
 static class DegradedCondition
 {
-    public static ConditionValue? Judge(Diagnosis diagnosis)
+    /// <param name="readiness">The reason of the Ready condition in the same status.</param>
+    public static ConditionValue? Judge(Diagnosis diagnosis, Reason readiness)
     {
         var view = diagnosis.View;
         if (view.Spec.Suspend)
@@ -17,8 +18,8 @@ static class DegradedCondition
         var (ready, voters) = (diagnosis.HealthyVoters.Count(), diagnosis.Voters.Count());
         var tolerance = $"{ready} members are ready, {Math.Max(0, ready - Numbers.Quorum(voters))} more may fail";
         // A new member can be promoted before its pod passes the readiness probe.
-        var joining = ReadyCondition.Ongoing(diagnosis) is Reason.Bootstrapping or Reason.AddingMember
-            ? diagnosis.Voters.LastOrDefault()
+        var joining = readiness is Reason.Bootstrapping or Reason.AddingMember
+            ? diagnosis.Members.MaxBy(member => member.Name.Number)
             : null;
         if (
             diagnosis.Voters.FirstOrDefault(one =>

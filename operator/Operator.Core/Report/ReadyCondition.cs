@@ -72,7 +72,7 @@ static class ReadyCondition
 
     /// <summary>The requested change that explains why members are not ready. Keeping it as the reason until the
     /// cluster is ready gives one Normal event per change, and no warning for planned downtime.</summary>
-    internal static Reason? Ongoing(Diagnosis diagnosis) =>
+    static Reason? Ongoing(Diagnosis diagnosis) =>
         Reasons.Of(Conditions.Find(diagnosis.View.Status.Conditions, ConditionTypes.Ready)) switch
         {
             Reason.Suspending or Reason.Suspended or Reason.Resuming => Reason.Resuming,

@@ -24,7 +24,7 @@ public static class StatusReport
             progress,
             Conditions.Set(view.Status.Conditions, ConditionTypes.Ready, ready, generation, view.ObservedAt),
             Condition(ConditionTypes.Available, Available(diagnosis)),
-            Condition(ConditionTypes.Degraded, DegradedCondition.Judge(diagnosis)),
+            Condition(ConditionTypes.Degraded, DegradedCondition.Judge(diagnosis, ready.Reason)),
             Condition(ConditionTypes.UpdatePending, UpdatePendingCondition.Judge(diagnosis, plan)),
             Condition(ConditionTypes.StorageHealthy, StorageCondition.Judge(diagnosis)),
             Condition(ConditionTypes.CertificatesReady, CertificatesReadyCondition.Judge(diagnosis)),

@@ -176,6 +176,7 @@ public sealed class InvariantTests
                             {
                                 Cluster = cluster,
                                 Services = [PeerService.Build(cluster), ClientService.Build(cluster)],
+                                Secrets = [.. view.Secrets.Select(secret => WithToken(secret, status.ClusterToken))],
                                 Membership = null,
                                 Reports = new Dictionary<MemberName, MemberReport>(),
                             }
@@ -189,6 +190,14 @@ public sealed class InvariantTests
             },
             iter: 3_000
         );
+
+    /// <summary>Certificates outlive an epoch, and the operator first gives them the new cluster token.</summary>
+    static V1Secret WithToken(V1Secret secret, string token)
+    {
+        var copy = KubernetesJson.Deserialize<V1Secret>(KubernetesJson.Serialize(secret));
+        copy.SetAnnotation(Annotations.ClusterToken, token);
+        return copy;
+    }
 
     /// <summary>I2, I4, I6: those who stay are a serving quorum of those who stay, and the leader is never the one who
     /// goes.</summary>

@@ -15,7 +15,7 @@ public sealed class Alone;
 [Trait("Length", "Long")]
 public sealed class FleetTests(ITestOutputHelper output)
 {
-    static readonly int Clusters = Number("FLEET", 200);
+    static readonly int Clusters = Number("FLEET", 40);
     static readonly TimeSpan Rest = TimeSpan.FromSeconds(Number("FLEET_REST_SECONDS", 10));
 
     /// <summary>What reading a kubeconfig takes for good: its reader first describes every type of Kubernetes. In a pod
@@ -23,8 +23,8 @@ public sealed class FleetTests(ITestOutputHelper output)
     const long KubeConfigBytes = 13 << 20;
 
     /// <summary>The limit for the peak of physical memory. 200 StoreClusters with 600 mTLS connections and 2,000
-    /// Secrets take 257 MiB; the rest is a margin for a busy machine.</summary>
-    static readonly long MemoryLimit = KubeConfigBytes + (275L << 20) * Math.Max(1, Clusters / 200);
+    /// Secrets (`make soak`) take 257 MiB of these 275; the rest is a margin for a busy machine.</summary>
+    static readonly long MemoryLimit = KubeConfigBytes + (195L << 20) + Clusters * (80L << 20) / 200;
 
     /// <summary>Addresses that the members of no other run on this machine have.</summary>
     static readonly string Network = $"127.{64 + Environment.ProcessId % 128}";
@@ -34,7 +34,7 @@ public sealed class FleetTests(ITestOutputHelper output)
     /// <summary>In a simulated Kubernetes: first as the operator's code on virtual time, then as its process, by the
     /// clock and over sockets.</summary>
     [Fact]
-    public async Task Two_hundred_clusters_at_rest_cost_no_write_and_less_than_275_MiB()
+    public async Task A_fleet_at_rest_costs_no_write_and_bounded_memory()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "reads a process's memory from /proc");
         using var simulation = new Simulation(

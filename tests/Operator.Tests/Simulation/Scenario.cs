@@ -572,6 +572,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             {
                 Target = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = bucket } },
                 RecoveryPointSeconds = 43200,
+                Unencrypted = true,
             },
         };
 
