@@ -22,6 +22,9 @@ static class StatusCommand
         );
         if (await StalenessAsync(run, cluster) is { } staleness)
             Terminal.Print($"Warning: {staleness}");
+        foreach (var node in (status.Members ?? []).Where(one => one.Node is not null).GroupBy(one => one.Node))
+            if (node.Count() > 1)
+                Terminal.Print($"Warning: {string.Join(", ", node.Select(one => one.Name))} share node {node.Key}");
         foreach (var (label, message) in Problems(status).DistinctBy(problem => problem.Message))
             Terminal.Print($"  {label}: {message}");
         if (status.Endpoints is { } endpoints)

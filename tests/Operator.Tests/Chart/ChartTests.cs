@@ -23,6 +23,8 @@ public sealed class ChartTests
         Assert.False(container.SecurityContext.AllowPrivilegeEscalation);
         Assert.Equal(["ALL"], container.SecurityContext.Capabilities.Drop);
         Assert.False(pod.EnableServiceLinks);
+        // kubectl drain refuses to evict a pod with an emptyDir.
+        Assert.Null(pod.Volumes);
         Assert.Contains("--default-image=localhost/store:dev", container.Args);
     }
 
