@@ -76,7 +76,7 @@ sealed class ObjectExecutor(KubeApi api, Caches caches, EventRecorder events)
             var key = ObjectWriter.Key(view, needed.Claim);
             var there = await api.GetAsync<V1PersistentVolumeClaim>(key, cancellation);
             if (there.Value is { } claim && !Labels.AreOn(claim.Metadata, view.Name))
-                return $"PersistentVolumeClaim {needed.Claim} exists and belongs to somebody else; rename the"
+                return $"PersistentVolumeClaim {needed.Claim} exists and belongs to another owner; rename the"
                     + " StoreCluster, or delete the claim if nobody needs its data";
             if (there.Error is { NotFound: false } error)
                 return error.ToString();

@@ -41,7 +41,7 @@ sealed class ObjectWriter(KubeApi api)
     }
 
     public static string Taken(IKubernetesObject<V1ObjectMeta> rendered) =>
-        $"{rendered.Kind} {rendered.Name()} exists and belongs to somebody else; rename the StoreCluster or remove it";
+        $"{rendered.Kind} {rendered.Name()} exists and belongs to another owner; rename the StoreCluster or remove it";
 
     /// <summary>Whether it belongs to this cluster, even if its labels and its owner have been removed.</summary>
     public static bool IsOurs<T>(ClusterView view, T there, T rendered)

@@ -19,19 +19,23 @@ sealed class WarningEvents(KubeApi api)
     {
         var key = new ObjectKey(view.Namespace, view.Name);
         var (before, now) = (waits.GetValueOrDefault(key), new Dictionary<string, Wait>(StringComparer.Ordinal));
+        // After a restart, waiting before the first query would drop the cause from status and clear Stalled.
+        var isResuming =
+            before is null && view.Status.Members?.Any(one => one.State == nameof(MemberState.Failed)) == true;
         foreach (var uid in Subjects(view))
         {
             var set = view.StatefulSets.FirstOrDefault(set => set.Metadata.Uid == uid)?.Metadata;
             // With another template it waits anew.
             var waiting = $"{uid} {set?.Generation}";
             var wait = before?.GetValueOrDefault(waiting) ?? new Wait(view.ObservedAt, AskedAt: null, []);
-            now[waiting] = WarningEvent.IsDue(wait.Since, wait.AskedAt, view.ObservedAt)
-                ? wait with
-                {
-                    AskedAt = view.ObservedAt,
-                    Said = await AskAsync(view.Namespace, uid, set?.Name, cancellation) ?? wait.Said,
-                }
-                : wait;
+            now[waiting] =
+                isResuming || WarningEvent.IsDue(wait.Since, wait.AskedAt, view.ObservedAt)
+                    ? wait with
+                    {
+                        AskedAt = view.ObservedAt,
+                        Said = await AskAsync(view.Namespace, uid, set?.Name, cancellation) ?? wait.Said,
+                    }
+                    : wait;
         }
 
         if (now.Count == 0)

@@ -100,6 +100,12 @@ public sealed class ProgressTests
         Assert.Null(simulation.Condition(Orders, ConditionTypes.Reconciling));
         simulation.SendEvents();
         Assert.Contains(Warnings(simulation), warning => warning.StartsWith($"{reason}:", StringComparison.Ordinal));
+
+        // A restarted operator keeps the condition without an interruption.
+        var stalled = simulation.Condition(Orders, ConditionTypes.Stalled)!.LastTransitionTime;
+        simulation.UpgradeOperators(simulation.DefaultImage);
+        simulation.Run(TimeSpan.FromSeconds(40));
+        Assert.Equal(stalled, simulation.Condition(Orders, ConditionTypes.Stalled)?.LastTransitionTime);
     }
 
     /// <summary>Otherwise the helm upgrade that corrects the image would fail on the previous Stalled.</summary>

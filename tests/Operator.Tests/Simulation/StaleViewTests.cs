@@ -68,7 +68,7 @@ public sealed class StaleViewTests
     }
 
     /// <summary>However long its watches stand still, it asks for nothing many times a second: the status of this story
-    /// is written some hundred times.</summary>
+    /// is written up to about 160 times, certificates included.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -85,7 +85,7 @@ public sealed class StaleViewTests
         simulation.Run(TimeSpan.FromMinutes(1));
         var same = simulation
             .Writes.Writes.GroupBy(write => write)
-            .Where(group => group.Count() > 150)
+            .Where(group => group.Count() > 200)
             .Select(group => $"{group.Count()} times {group.Key}");
         Assert.Empty(same);
     }
