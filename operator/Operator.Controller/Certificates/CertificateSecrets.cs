@@ -17,7 +17,7 @@ sealed class CertificateSecrets(KubeApi api)
 
     readonly ConcurrentDictionary<ObjectKey, IReadOnlyList<V1Secret>> last = new();
 
-    /// <summary>The StoreCluster's resource version at the last list, as long as every reconcile since was idle.</summary>
+    /// <summary>The StoreCluster's resource version at the last list, while every reconcile since was idle.</summary>
     readonly ConcurrentDictionary<ObjectKey, (string Version, DateTime ListedAt)> current = new();
 
     /// <summary>The view with what was read, or with why it could not be.</summary>

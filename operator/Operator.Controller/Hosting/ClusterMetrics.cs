@@ -26,8 +26,8 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
     }
 
     /// <summary>How many series a metric may have. What is beyond goes into one series, which no alert sees.</summary>
-    /// <remarks>At most 600 StoreClusters fit into the memory that the chart gives, and the conditions of each take up to
-    /// 30 series. It is no more than that because 80 bytes are set aside for each from the start.</remarks>
+    /// <remarks>At most 600 StoreClusters fit into the memory that the chart gives, and the conditions of each take
+    /// up to 30 series. The limit is no higher because 80 bytes are reserved for each series at startup.</remarks>
     public static int SeriesMost(string metric)
     {
         bool Begins(string subsystem) => metric.StartsWith($"storeoperator_{subsystem}_", StringComparison.Ordinal);
