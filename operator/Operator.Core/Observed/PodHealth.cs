@@ -74,6 +74,8 @@ public static class PodHealth
             return lost;
         if ((OfRestore(pod, member) ?? OfEtcdCopy(pod, member)) is { } beginning)
             return beginning;
+        if (container?.State?.Waiting?.Reason == "PodInitializing" && OfInitContainers(pod, member) is { } initializing)
+            return initializing;
         if (container?.State?.Waiting is { Reason: { } waiting } wait && !NormalWaits.Contains(waiting))
             return OfWaiting(pod, member, container, wait);
         if (container?.State?.Terminated is { } ended)
@@ -159,6 +161,22 @@ public static class PodHealth
                 ),
             _ => null,
         };
+
+    /// <summary>Null unless an init container or a native sidecar keeps the store from starting. The message omits
+    /// the container's state, which changes with every retry.</summary>
+    static Health? OfInitContainers(V1Pod pod, MemberName member) =>
+        pod.Status.InitContainerStatuses?.FirstOrDefault(init =>
+            init is { State.Terminated.ExitCode: not 0 } or { State.Running: not null, Ready: false, RestartCount: > 1 }
+            || (init.State?.Waiting?.Reason is { } waiting && !NormalWaits.Contains(waiting))
+        )
+            is { } failing
+            ? new Health(
+                MemberState.Failed,
+                Reason.ContainerFailed,
+                $"init container {failing.Name} of pod {member.Pod} fails; see kubectl describe pod {member.Pod}"
+                    + $" -n {pod.Namespace()}"
+            )
+            : null;
 
     static Health OfWaiting(V1Pod pod, MemberName member, V1ContainerStatus container, V1ContainerStateWaiting wait)
     {
