@@ -58,6 +58,7 @@ static class Replacement
         diagnosis.Voters.Count() >= diagnosis.View.Spec.Replicas
         && diagnosis.Members.Any(successor =>
             successor is { Learner: true, Health.Reason: Reason.Unschedulable, Pod: { } pod }
+            && pod.Spec.Affinity?.PodAntiAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is [_, ..]
             && diagnosis.View.ObservedAt - Conditions.Find(pod, "PodScheduled")?.LastTransitionTime >= SchedulingGrace
         );
 }

@@ -50,7 +50,7 @@ public sealed class MemberRequestTests : IDisposable
     [Fact]
     public void A_member_makes_room_for_a_successor_without_a_node_and_its_volume_outlasts_that()
     {
-        Bootstrap(Scenario.Spec(3));
+        Bootstrap(Apart(3));
         simulation.Kubernetes.Closed.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
         Annotate(Annotations.ReplaceMember, "orders-2");
         RunUntil(() => !Members.Contains("orders-2"));
@@ -63,9 +63,28 @@ public sealed class MemberRequestTests : IDisposable
     }
 
     [Fact]
+    public void Without_required_anti_affinity_a_member_stays_until_its_successor_has_a_node()
+    {
+        Bootstrap(Scenario.Spec(3));
+        simulation.Kubernetes.Closed.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
+        Annotate(Annotations.ReplaceMember, "orders-2");
+        simulation.Run(TimeSpan.FromMinutes(3));
+        Assert.Contains("orders-2", Members);
+        simulation.Kubernetes.Closed.Clear();
+        RunUntil(() => !Members.Contains("orders-2"));
+        simulation.RequireNoHarm();
+    }
+
+    static StoreClusterSpec Apart(int replicas) =>
+        Scenario.Spec(replicas) with
+        {
+            Spread = [new() { Key = "kubernetes.io/hostname", Mode = "Required" }],
+        };
+
+    [Fact]
     public void The_only_member_stays_while_its_successor_has_no_node_and_the_request_can_be_withdrawn()
     {
-        Bootstrap(Scenario.Spec(1));
+        Bootstrap(Apart(1));
         simulation.Kubernetes.Closed.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
         Annotate(Annotations.ReplaceMember, "orders-1");
         RunUntil(() => Status.Blocked?.Any(blocked => blocked.Reason == Reason.QuorumAtRisk) == true);
