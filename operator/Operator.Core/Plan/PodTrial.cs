@@ -22,7 +22,8 @@ public sealed record PodTrial(string Template, Decision.Decline? Refusal, DateTi
         return
             view.Trial is { } trial
             && trial.Template == template
-            && (trial.Replaces ?? old.Uid()) == old.Uid()
+            // A refusal holds for all members. Otherwise their trials would displace each other without end.
+            && (trial.Refusal is not null || (trial.Replaces ?? old.Uid()) == old.Uid())
             && view.ObservedAt - trial.At < Validity
             ? trial.Refusal
             : new Decision.Act(new Step.TryPod(Pod(rendered), template, Admitted(member, Pod(rendered).Spec), old));

@@ -171,6 +171,18 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
+    public void A_refusal_by_a_quota_for_one_member_is_not_tried_again_for_the_others()
+    {
+        var view = new World().Formed(3).View();
+        var members = Diagnosis.Of(view).Members;
+        var refusal = new Decision.Decline(Reason.QuotaExceeded, "no room");
+        var trial = view.Trial! with { Refusal = refusal, Replaces = members[0].Pod!.Metadata.Uid };
+        Assert.All(members, member =>
+            Assert.Same(refusal, PodTrial.Of(view with { Trial = trial }, member, member.Set!))
+        );
+    }
+
+    [Fact]
     public void A_new_member_that_fits_on_no_node_stalls_a_StorageClass_change_until_it_is_reverted()
     {
         var (before, spec) = (Pods(), Scenario.Spec(3));
