@@ -250,7 +250,9 @@ static class VolumeRules
             return modify;
         return claims.FirstOrDefault(claim => claim.Status?.ModifyVolumeStatus is not null) is { } pending
             ? new Decision.Decline(
-                Reason.VolumeModifying,
+                pending.Status.ModifyVolumeStatus.Status == "InProgress"
+                    ? Reason.VolumeModifying
+                    : Reason.StorageUnchangeable,
                 $"the change of PVC {pending.Metadata.Name} to VolumeAttributesClass {wanted} is"
                     + $" {pending.Status.ModifyVolumeStatus.Status}; see the events of the PVC"
             )

@@ -34,6 +34,27 @@ public sealed class VolumeAttributesTests
         Assert.InRange(simulation.Writes.Writes.Count - writes, 1, 100);
     }
 
+    [Theory]
+    [InlineData("InProgress", Reason.VolumeModifying)]
+    [InlineData("Pending", Reason.StorageUnchangeable)]
+    [InlineData("Infeasible", Reason.StorageUnchangeable)]
+    public void A_change_that_the_driver_does_not_make_needs_action(string state, Reason reason)
+    {
+        var view = new World()
+            .Formed(1)
+            .Spec(spec =>
+                spec with
+                {
+                    Replicas = 1,
+                    Storage = spec.Storage with { VolumeAttributesClassName = "fast" },
+                }
+            )
+            .View();
+        (view.Claims[0].Spec ??= new()).VolumeAttributesClassName = "fast";
+        (view.Claims[0].Status ??= new()).ModifyVolumeStatus = new() { Status = state };
+        Assert.Equal(reason, Assert.Single(Planner.Decide(Diagnosis.Of(view)).Blocked).Reason);
+    }
+
     [Fact]
     public void The_empty_StorageClass_reaches_the_PVCs_and_replaces_no_member()
     {
