@@ -12,8 +12,14 @@ namespace Operator.Cli;
 /// 4. the listener accepts only its own address as Host, which defeats DNS rebinding.</remarks>
 sealed class ConsoleProxy : IDisposable
 {
+    /// <summary>The author of the StoreCluster chooses the image, and with it the page. The page runs on a loopback
+    /// origin, from which it must not reach other local services such as kubectl proxy.</summary>
+    const string ContentSecurityPolicy =
+        "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; worker-src 'none';"
+        + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
     static readonly string[] RequestHeaders = ["Authorization", "Sec-Fetch-Site"];
-    static readonly string[] ResponseHeaders = ["Content-Security-Policy", "X-Content-Type-Options", "Referrer-Policy"];
+    static readonly string[] ResponseHeaders = ["X-Content-Type-Options", "Referrer-Policy"];
 
     readonly HttpListener listener = new();
     readonly HttpClient member;
@@ -78,6 +84,7 @@ sealed class ConsoleProxy : IDisposable
         {
             using var reply = await member.SendAsync(forwarded, HttpCompletionOption.ResponseHeadersRead, cancellation);
             response.StatusCode = (int)reply.StatusCode;
+            response.AddHeader("Content-Security-Policy", ContentSecurityPolicy);
             response.ContentType = reply.Content.Headers.ContentType?.ToString();
             foreach (
                 var (name, values) in reply.Headers.IntersectBy(

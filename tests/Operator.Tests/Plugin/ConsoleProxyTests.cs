@@ -40,6 +40,16 @@ public sealed class ConsoleProxyTests
         Assert.Equal("member", await first.GetStringAsync(proxy.Link, Stop));
     }
 
+    [Fact]
+    public async Task A_page_cannot_reach_other_origins_whatever_policy_the_member_sends()
+    {
+        using var proxy = Serve();
+        using var browser = new HttpClient();
+        using var response = await browser.GetAsync(proxy.Link, Stop);
+        var policy = Assert.Single(response.Headers.GetValues("Content-Security-Policy"));
+        Assert.StartsWith("default-src 'none';", policy, StringComparison.Ordinal);
+    }
+
     static ConsoleProxy Serve()
     {
         var proxy = new ConsoleProxy(ConnectAsync);
