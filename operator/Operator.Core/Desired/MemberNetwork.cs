@@ -58,12 +58,10 @@ public static class MemberNetwork
         var proven =
             (spec.WantsAuth && view.Status.Auth?.RootSecretVersion is not null)
             || ClientModes.RequireCertificates(view);
+        var isExposed = spec.Services is not { Client.Type: "ClusterIP", Members: null } && Exposure.IsAllowed(view);
         if (
             spec.Network.Clients == NetworkSpec.Everywhere
-            || (
-                spec.Network.Clients == NetworkSpec.Auto
-                && (proven || spec.Services is not { Client.Type: "ClusterIP", Members: null })
-            )
+            || (spec.Network.Clients == NetworkSpec.Auto && (proven || isExposed))
         )
             return null;
         return

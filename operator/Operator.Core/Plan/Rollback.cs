@@ -151,7 +151,8 @@ static class Rollback
             Resources = pods.Resources,
             Server = pods.Server,
             Backup = pods.Backup,
-            Tls = pods.Tls,
+            // A removed spec.auth is not rolled back, so neither is the client mode that was to replace it.
+            Tls = pods.WantsAuth && !others.WantsAuth ? pods.WithClientMode(others.Tls.Client.Mode).Tls : pods.Tls,
             Spread = pods.Spread,
             Monitoring = pods.Monitoring,
             PodTemplate = pods.PodTemplate,

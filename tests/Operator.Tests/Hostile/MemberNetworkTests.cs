@@ -53,7 +53,11 @@ public sealed class MemberNetworkTests
                         "auth" or "auth that is not on yet" => Scenario.Asking(plain),
                         "load balancer" => plain with
                         {
-                            Services = new ServicesSpec { Client = new ClientServiceSpec { Type = "LoadBalancer" } },
+                            Services = new()
+                            {
+                                Client = new() { Type = "LoadBalancer" },
+                                AllowUnauthenticated = true,
+                            },
                         },
                         "tls and namespace" => plain with
                         {

@@ -21,7 +21,7 @@ public sealed class ExposureTests
     [InlineData(ClientTlsSpec.Server, true)]
     public void No_Service_is_exposed_until_every_member_authenticates_clients(string mode, bool withAuth)
     {
-        using var simulation = new Simulation();
+        using var simulation = new Simulation(neighbours: new("store-system", []));
         simulation.Secret("root", "first");
         simulation.Apply(Cluster, Open);
         simulation.RunUntilSettled(Cluster);
@@ -36,7 +36,12 @@ public sealed class ExposureTests
                         one is { RequiresClientCertificate: false, SetupPassword: null }
                     )
                 )
+                {
                     Assert.Equal(0, LoadBalancers(simulation));
+                    // With spec.auth, authentication is on before the members are restarted.
+                    Assert.True(withAuth || !AdmitsEveryPod(simulation));
+                }
+
                 return LoadBalancers(simulation) == 4;
             },
             TimeSpan.FromMinutes(10),
@@ -53,6 +58,27 @@ public sealed class ExposureTests
         simulation.RunUntilSettled(Cluster);
         Assert.Equal(4, LoadBalancers(simulation));
     }
+
+    [Fact]
+    public void A_rollback_never_combines_two_specs_into_one_without_authentication()
+    {
+        using var simulation = new Simulation();
+        simulation.Secret("root", "first");
+        var update = Open.Update with { OnFailure = UpdateSpec.Rollback, MemberTimeoutSeconds = 60 };
+        simulation.Apply(Cluster, Scenario.Asking(Open) with { Update = update });
+        simulation.RunUntilSettled(Cluster);
+        const string Bad = "localhost/store:bad";
+        simulation.Kubernetes.MissingImages.Add(Bad);
+        simulation.Apply(Cluster, Open.WithClientMode(ClientTlsSpec.Mutual) with { Update = update, Image = Bad });
+        simulation.Run(TimeSpan.FromMinutes(10));
+        Assert.Equal(Reason.RolledBack, simulation.ReasonOf(Cluster));
+        Assert.All(simulation.Store.Processes, member => Assert.True(member.RequiresClientCertificate));
+    }
+
+    static bool AdmitsEveryPod(Simulation simulation) =>
+        simulation.Table.List("networkpolicies").Single()["spec"]!["ingress"]!
+            .AsArray()
+            .Any(rule => rule!["from"] is null);
 
     /// <summary>Those that select a pod.</summary>
     static int LoadBalancers(Simulation simulation) =>
