@@ -26,7 +26,8 @@ public sealed record WantedCertificate(
             yield return new WantedCertificate(
                 side,
                 CertificateNames.Operator(cluster.Metadata.Name),
-                CertificateNames.User(cluster, "store-operator", isOperator: true),
+                // Not the name of the operator's user: restored data would admit it although spec.auth is absent.
+                CertificateNames.User(cluster, "store-operator-tls", isOperator: true),
                 [],
                 Member: null
             );

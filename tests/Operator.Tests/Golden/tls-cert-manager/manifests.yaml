@@ -520,8 +520,8 @@ kind: Certificate
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "71f33d291f952f4c"
-    storecluster.io/checksum: "5b4d76511eb68794"
+    storecluster.io/applied: e8fa59b6cbba1860
+    storecluster.io/checksum: "35d306a47d437644"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -541,7 +541,7 @@ spec:
   secretTemplate:
     labels:
       storecluster.io/cluster: orders
-  commonName: store-operator.orders.shop
+  commonName: store-operator-tls.orders.shop
   duration: "720h"
   usages:
     - digital signature
