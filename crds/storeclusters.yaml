@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "3b137c4389cf2ea4"
+    storecluster.io/schema-hash: f4e56634e1623d64
 spec:
   group: storecluster.io
   names:
@@ -596,7 +596,7 @@ spec:
                         - rule: "(has(self.backupRef) ? 1 : 0) + (has(self.from) ? 1 : 0) + (has(self.snapshot) ? 1 : 0) == 1"
                           message: a restore is from one of backupRef, from and snapshot
                         - rule: "!has(self.snapshot) || !(has(self.backupSetID) || has(self.time) || has(self.revision) || has(self.encryptionKeySecretRef))"
-                          message: a snapshot is one state of one cluster, in clear; leave out backupSetID, time, revision and encryptionKeySecretRef
+                          message: a snapshot is a single unencrypted state; omit backupSetID, time, revision and encryptionKeySecretRef
                         - rule: "!has(self.backupRef) || !has(self.backupSetID)"
                           message: a restore from a StoreBackup has its backupSetID from there; leave it out, or write from instead of backupRef
                         - rule: "!has(self.time) || !has(self.revision)"
@@ -1830,7 +1830,7 @@ spec:
                   properties:
                     policy:
                       type: string
-                      description: "Managed keeps a NetworkPolicy: members alone reach the peers' port, the operator and Prometheus those for metrics and backups, and clients the clients' port. None keeps none; then auth needs tls.peer for more than one member. One of: Managed, None. Default: Managed."
+                      description: "Managed keeps a NetworkPolicy: members alone reach the peers' port, the operator and Prometheus those for metrics and backups, and clients the clients' port. None creates no NetworkPolicy. One of: Managed, None. Default: Managed."
                       enum:
                         - Managed
                         - None

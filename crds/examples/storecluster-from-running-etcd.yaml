@@ -1,6 +1,6 @@
 # Three members that take the place of a running etcd. They follow it and serve nobody until switchOver is true. The
 # Secret has ca.crt, tls.crt and tls.key where etcd speaks https, and etcd-root-password where authentication is on.
-# `kubectl wait storecluster/example-follower --for=condition=EtcdCopied` ends when the copy keeps up.
+# `kubectl wait storecluster/example-follower --for=condition=Ready` ends when the copy keeps up.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:
@@ -9,6 +9,10 @@ spec:
   replicas: 3
   storage:
     size: 8Gi
+  tls:
+    client:
+      # Also serves plaintext clients. Choose the mode that etcd's clients use today; the default is Mutual.
+      mode: Permissive
   bootstrap:
     etcd:
       endpoints:

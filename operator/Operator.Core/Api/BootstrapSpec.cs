@@ -54,7 +54,7 @@ public sealed record BootstrapSpec
 [Cel(
     "!has(self.snapshot) || !(has(self.backupSetID) || has(self.time) || has(self.revision) ||"
         + " has(self.encryptionKeySecretRef))",
-    "a snapshot is one state of one cluster, in clear; leave out backupSetID, time, revision and encryptionKeySecretRef"
+    "a snapshot is a single unencrypted state; omit backupSetID, time, revision and encryptionKeySecretRef"
 )]
 [Cel(
     "!has(self.backupRef) || !has(self.backupSetID)",

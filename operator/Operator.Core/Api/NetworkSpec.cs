@@ -13,8 +13,7 @@ public sealed record NetworkSpec
     [JsonPropertyName("policy")]
     [Doc(
         "Managed keeps a NetworkPolicy: members alone reach the peers' port, the operator and Prometheus those"
-            + " for metrics and backups, and clients the clients' port. None keeps none; then auth needs tls.peer"
-            + " for more than one member."
+            + " for metrics and backups, and clients the clients' port. None creates no NetworkPolicy."
     )]
     [Default(Managed)]
     [OneOf(Managed, None)]
