@@ -115,7 +115,7 @@ public sealed class NetworkFlagTests
         );
         Assert.Equal(
             (
-                1,
+                2,
                 "store: --set-member-localaddr: 192.0.2.7, the first IP address in"
                     + " --initial-advertise-peer-urls, is not one of this machine; remove the flag or correct the"
                     + " URLs\n"
@@ -158,7 +158,7 @@ public sealed class NetworkFlagTests
         );
         Assert.Equal(
             (
-                1,
+                2,
                 $"store: listen tcp {url["http://".Length..]}: bind: address already in use; stop the process"
                     + " that holds it or change --listen-client-urls\n"
             ),

@@ -63,7 +63,7 @@ public sealed class InspectTests
             null,
             Token
         );
-        Assert.Equal(1, code);
+        Assert.Equal(11, code);
         Assert.Contains(error["store: ".Length..].Trim(), told, StringComparison.Ordinal);
     }
 

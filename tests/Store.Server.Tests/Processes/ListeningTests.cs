@@ -46,7 +46,7 @@ public sealed class ListeningTests : IDisposable
         );
         Assert.Equal(
             (
-                1,
+                2,
                 $"store: listen unix {file}: bind: address already in use; stop the process that holds it or"
                     + " change --listen-client-urls\n"
             ),
