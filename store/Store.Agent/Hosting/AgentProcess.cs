@@ -30,10 +30,11 @@ public static class AgentProcess
         var state = new AgentState();
         AgentMetrics.Observe(state, TimeProvider.System);
         using var metrics = StartMetrics();
-        await using var server = await ServeAsync(options, state, metrics);
         await using var control = options.ControlUrl is { } url
             ? await ControlEndpoint.ServeAsync(url, options.Member, state)
             : null;
+        // Last, so that the control port is open once the agent reports its status.
+        await using var server = await ServeAsync(options, state, metrics);
         AgentLog.Serving(logger, options.ListenUrl.ToString(), options.ControlUrl?.ToString() ?? "");
         while (await OpenAsync(options, version, state, logger, stopping) is { } opened)
         {
