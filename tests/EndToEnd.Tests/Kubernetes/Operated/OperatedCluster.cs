@@ -26,6 +26,9 @@ public sealed class OperatedCluster(KubernetesDemo demo) : IAsyncLifetime
     {
         if (!demo.HasKubernetes)
             return;
+        // If an earlier class deleted its cluster while a pod was restarting, the StatefulSet controller may have
+        // recreated that pod's PVC before the garbage collector reached the StatefulSet.
+        await Kubectl.RunAsync("delete", "pvc", "-l", $"storecluster.io/cluster={Name}");
         var applied = Stopwatch.StartNew();
         await Kubectl.ApplyAsync(
             $$"""
