@@ -42,7 +42,7 @@
 - spec: {bootstrap: {restore: {backupRef: {name: nightly}, backupSetID: cafe}}}
   rejected: 'has its backupSetID from there'
 - spec: {bootstrap: {restore: {snapshot: {url: 'https://files.example/a.db'}, revision: 7}}}
-  rejected: 'leave out backupSetID'
+  rejected: 'omit backupSetID'
 - spec: {bootstrap: {restore: {snapshot: {path: a.db}}}}
   rejected: 'one of url and from'
 - spec: {bootstrap: {etcd: {endpoints: ['https://etcd-0.etcd:2379/']}}}
