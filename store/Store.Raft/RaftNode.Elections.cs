@@ -21,23 +21,21 @@ public sealed partial class RaftNode
     public bool DiskHangs => Disk.OldestWait > Options.ElectionTimeoutTicks;
 
     /// <summary>
-    /// Voters may stand, but not while their disk hangs, and not while a committed change of membership is not applied
-    /// here: they would count their votes in a configuration that others have left already, where two majorities need
-    /// not meet.
+    /// A voter does not campaign while it recovers, while its disk hangs, or before it has applied every committed
+    /// membership change: it would count votes in an outdated configuration, whose quorums need not overlap.
     /// </summary>
-    internal bool MayStand
+    internal bool MayStand => Config.Voters.Contains(Id) && !DiskHangs && !Disk.Recovering && IsConfigCurrent();
+
+    bool IsConfigCurrent()
     {
-        get
+        if (RestorePending)
+            return false;
+        for (var index = AppliedIndex.Next; index <= Commit; index = index.Next)
         {
-            if (!Config.Voters.Contains(Id) || RestorePending || DiskHangs)
+            if (Log[index].Kind == EntryKind.ConfigChange)
                 return false;
-            for (var index = AppliedIndex.Next; index <= Commit; index = index.Next)
-            {
-                if (Log[index].Kind == EntryKind.ConfigChange)
-                    return false;
-            }
-            return true;
         }
+        return true;
     }
 
     /// <summary>This member has followed a leader, or led, since it started.</summary>
@@ -134,7 +132,8 @@ public sealed partial class RaftNode
         switch (message)
         {
             case Message.PreVote:
-                return !role.HearsLeader;
+                // A leader that asks for a pre-vote has stepped down.
+                return !role.HearsLeader || message.From == role.LeaderId;
             case Message.PreVoteReply { Granted: true }:
                 // Speaks of a term that nobody has entered yet.
                 return true;
@@ -172,12 +171,21 @@ public sealed partial class RaftNode
         }
     }
 
-    /// <summary>Promises nothing, so nothing is remembered and nothing waits for the disk.</summary>
+    /// <summary>
+    /// A grant is not a promise, but it moves this member to the sender's current term, durably. No election is
+    /// therefore more than one term ahead of a quorum, which gives a recovering member a bound on its lost votes.
+    /// </summary>
     void OnPreVote(Message.PreVote request)
     {
         var free = request.Term > Term || VotedFor == request.From || (VotedFor.IsNone && role.LeaderId.IsNone);
-        var granted = free && Log.IsUpToDate(request.LastIndex, request.LastTerm);
-        Send(new Message.PreVoteReply(Id, request.From, granted ? request.Term : Term, granted));
+        if (!free || !IsUpToDate(request.LastIndex, request.LastTerm))
+        {
+            Send(new Message.PreVoteReply(Id, request.From, Term, Granted: false));
+            return;
+        }
+        if (request.Term > Term.Next)
+            BecomeFollower(new(request.Term.Value - 1), NodeId.None);
+        SendWhenDurable(new Message.PreVoteReply(Id, request.From, request.Term, Granted: true));
     }
 
     /// <summary>One vote a term, and only for a log that is not behind (Raft §5.2, §5.4.1). A learner votes too: the
@@ -185,7 +193,7 @@ public sealed partial class RaftNode
     void OnRequestVote(Message.RequestVote request)
     {
         var free = VotedFor == request.From || (VotedFor.IsNone && role.LeaderId.IsNone);
-        if (!free || !Log.IsUpToDate(request.LastIndex, request.LastTerm))
+        if (!free || !IsUpToDate(request.LastIndex, request.LastTerm))
         {
             Send(new Message.VoteReply(Id, request.From, Term, Granted: false));
             return;

@@ -22,10 +22,7 @@ public sealed partial class RaftNode
 
     internal void CommitTo(LogIndex index)
     {
-        Invariant.Require(
-            index <= Log.LastIndex,
-            "the leader knows entries of this member that it does not have: its log was lost or cut"
-        );
+        Invariant.Require(index <= Log.LastIndex);
         Commit = LogIndex.Max(Commit, index);
     }
 
@@ -58,6 +55,12 @@ public sealed partial class RaftNode
 
     internal void TakeHeartbeat(Message.Heartbeat heartbeat)
     {
+        if (heartbeat.Commit > Log.LastIndex)
+        {
+            // The leader has an acknowledgement of entries that are gone: the disk has lost synced records.
+            BeginRecovery();
+            return;
+        }
         CommitTo(heartbeat.Commit);
         // Not held back: it says only that nobody else was elected with this member's vote up to now, which is true of
         // memory as well.
@@ -94,7 +97,7 @@ public sealed partial class RaftNode
     public void ReplaceState(Message.InstallSnapshot install)
     {
         var snapshot = install.Snapshot;
-        if (role.Kind == RaftRole.Leader || snapshot.Index < AppliedIndex)
+        if (role.Kind == RaftRole.Leader || survey is not null || snapshot.Index < AppliedIndex)
             return;
         if (snapshot.Index > Commit)
             TakeSnapshot(install);

@@ -56,6 +56,7 @@ public sealed partial class RaftNode
         while (released.TryDequeue(out var message))
             Send(message);
         role.LogPersisted();
+        FinishRecoveryIfCaughtUp();
     }
 
     internal void Send(Message message)

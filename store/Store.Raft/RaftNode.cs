@@ -44,6 +44,8 @@ public sealed partial class RaftNode
         InitialConfig = start.Snapshot.Index == LogIndex.Zero ? start.Snapshot.Config : MembershipConfig.Empty;
         Config = start.Config ?? ConfigAt(start);
         role = new Follower(this, NodeId.None);
+        if (start.HardState.Recovering)
+            BeginRecovery();
         @checked = PresentState();
     }
 
@@ -60,7 +62,8 @@ public sealed partial class RaftNode
             Log.LastTerm,
             role.TransferTarget,
             Config,
-            role.Followers
+            role.Followers,
+            Recovery
         );
 
     /// <summary>One heartbeat interval has passed.</summary>
@@ -68,6 +71,7 @@ public sealed partial class RaftNode
     {
         Disk.Tick();
         role.Tick();
+        SendRecoveryRequests();
     }
 
     /// <summary>A message has arrived. Messages of strangers, of the past and duplicates are harmless.</summary>
@@ -75,6 +79,11 @@ public sealed partial class RaftNode
     {
         if (message.To != Id || (message.Term > Term && message.Term.Value - Term.Value > TermsAheadMax))
             return;
+        if (survey is not null)
+        {
+            StepInSurvey(survey, message);
+            return;
+        }
         switch (message)
         {
             // These ask whoever leads for something and are no part of the agreement: their terms mean nothing.
@@ -91,6 +100,11 @@ public sealed partial class RaftNode
                 return;
             case Message.InstallSnapshot install:
                 TakeSnapshot(install);
+                return;
+            case Message.RecoveryRequest request:
+                OnRecoveryRequest(request);
+                return;
+            case Message.RecoveryReply:
                 return;
         }
         if (message.Term < Term)

@@ -71,7 +71,8 @@ public sealed record RaftStatus(
     Term LastTerm,
     NodeId TransferTarget,
     MembershipConfig Config,
-    IReadOnlyList<FollowerStatus> Followers
+    IReadOnlyList<FollowerStatus> Followers,
+    RecoveryPhase Recovery = RecoveryPhase.None
 )
 {
     /// <summary>

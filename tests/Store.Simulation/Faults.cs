@@ -13,6 +13,8 @@ sealed class Faults(World world)
     readonly bool frantic = world.Options.Seed % 3 == 0;
     bool stopped;
     bool rotten;
+    bool hasLostLog;
+    readonly HashSet<NodeId> removed = [];
     ulong nextMember = FirstNewcomer;
 
     public int Crashes { get; private set; }
@@ -65,7 +67,12 @@ sealed class Faults(World world)
             case Fault.Membership when !rotten:
                 ChangeMembership();
                 break;
-            case Fault.Rot when !rotten && victim.IsUp && nextMember == FirstNewcomer:
+            case Fault.LogLoss when !rotten && victim.IsUp && MayLoseLog(victim):
+                hasLostLog = true;
+                Crash(victim);
+                victim.Disk.LoseLog(withState: world.Random.Next(4) == 0);
+                break;
+            case Fault.Rot when !rotten && !hasLostLog && victim.IsUp && nextMember == FirstNewcomer:
                 // One in a story, of three or five: of two or four that differ, nobody could tell who is right.
                 rotten = true;
                 Crash(victim);
@@ -73,6 +80,20 @@ sealed class Faults(World world)
                 break;
         }
     }
+
+    /// <summary>Recovery needs a quorum of intact voters. A member that is being removed may be gone before the others
+    /// know it, so it does not count.</summary>
+    bool MayLoseLog(SimMember victim)
+    {
+        var unavailable = world.Members.Count(member =>
+            member == victim || member.Disk.HardState.Recovering || IsLeaving(member)
+        );
+        return unavailable <= (world.Options.Members - 1) / 2;
+    }
+
+    bool IsLeaving(SimMember member) =>
+        removed.Contains(member.Id)
+        && !world.Members.All(other => other.IsGone || (other.IsUp && other.Cluster.Removed.Contains(member.Id)));
 
     void Crash(SimMember member)
     {
@@ -118,6 +139,8 @@ sealed class Faults(World world)
 
     void Change(SimMember leader, ConfigChangeKind kind, NodeId id)
     {
+        if (kind == ConfigChangeKind.Remove)
+            removed.Add(id);
         var change = new MemberChange
         {
             RequestId = world.History.NewRequestId(),

@@ -128,6 +128,17 @@ sealed class SimDisk(World world)
         Engine.Flush();
     }
 
+    /// <summary>Replaces the log as the server does when it is corrupt: by an empty one after the state.</summary>
+    public void LoseLog(bool withState)
+    {
+        if (withState)
+            Engine = new();
+        var state = StateMachine.Open(Engine, world.StateOptions);
+        entries = [];
+        start = new(state.Applied, state.AppliedTerm, state.Config);
+        hardState = new(state.AppliedTerm, NodeId.None, state.Applied, world.Options.Bug != Bug.VoteAfterLogLoss);
+    }
+
     public void SaveIndex(StateView view)
     {
         var before = Engine.Saved().ToList();
@@ -231,7 +242,8 @@ sealed class SimDisk(World world)
             hardState = new(
                 known ? hardState.Term : state.AppliedTerm,
                 known ? hardState.VotedFor : NodeId.None,
-                state.Applied
+                state.Applied,
+                hardState.Recovering
             );
         }
         var commit = LogIndex.Min(LogIndex.Max(hardState.Commit, state.Applied), LastIndex);

@@ -50,7 +50,11 @@ public enum Fault
     /// <summary>A member comes back from a crash with another state than it had, and nothing on its disk
     /// tells.</summary>
     Rot = 128,
-    All = Network | Partition | Crash | Pause | Clock | SlowDisk | Membership | Rot,
+
+    /// <summary>A member finds its log corrupt after a crash and restarts without its entries and its vote. Sometimes
+    /// its state is lost as well.</summary>
+    LogLoss = 1 << 12,
+    All = Network | Partition | Crash | Pause | Clock | SlowDisk | Membership | Rot | LogLoss,
 }
 
 /// <summary>Deliberate mistakes, each in the place where a real one would be made.</summary>
@@ -63,6 +67,9 @@ public enum Bug
 
     /// <summary>A restarted member does not know whom it voted for.</summary>
     ForgetVote,
+
+    /// <summary>A member that has lost its log votes and acknowledges immediately.</summary>
+    VoteAfterLogLoss,
 
     /// <summary>The disk keeps an entry that another leader's should have replaced.</summary>
     KeepOverwritten,

@@ -230,7 +230,11 @@ public sealed class World
     bool AllApplied()
     {
         var live = Members.Where(member => !member.IsGone && Committed.Model.IsMember(member.Id)).ToList();
-        return live.TrueForAll(member => member.IsUp && member.Replica.Status.Applied == Committed.Last);
+        return live.TrueForAll(member =>
+            member.IsUp
+            && member.Replica.Status is { Recovery: RecoveryPhase.None } status
+            && status.Applied == Committed.Last
+        );
     }
 
     /// <summary>A member whose state had rotted was found and given another's.</summary>
@@ -252,7 +256,7 @@ public sealed class World
                         + $" {member.Replica.Status.Commit} applied {member.Replica.Status.Applied} of"
                         + $" {Committed.Last} {member.Replica.Status.Config} hash"
                         + $" {member.Replica.State.View.StateHash:x} diverged"
-                        + $" [{string.Join(' ', member.Cluster.Diverged)}]"
+                        + $" [{string.Join(' ', member.Cluster.Diverged)}] recovery {member.Replica.Status.Recovery}"
                     : $"{member.Id}: {(member.IsGone ? "gone" : "down")}"
             )
         );

@@ -34,6 +34,9 @@ sealed class Durability
     public Durability(HardState hardState, LogIndex lastIndex) =>
         (this.hardState, written, Stable, Committed) = (hardState, lastIndex, lastIndex, hardState.Commit);
 
+    /// <summary>The value of <see cref="HardState.Recovering"/> for the next write.</summary>
+    public bool Recovering { get; set; }
+
     /// <summary>Entries up to here are on disk, as the log has them now.</summary>
     public LogIndex Stable { get; private set; }
 
@@ -55,6 +58,7 @@ sealed class Durability
         || written < lastIndex
         || hardState.Term != term
         || hardState.VotedFor != votedFor
+        || hardState.Recovering != Recovering
         || hardState.Commit < awaitedCommit;
 
     /// <summary>The entry is committed, and not to be applied before the disk knows that.</summary>
@@ -93,7 +97,8 @@ sealed class Durability
         var hardState = new HardState(
             term,
             votedFor,
-            LogIndex.Max(this.hardState.Commit, LogIndex.Min(commit, Stable))
+            LogIndex.Max(this.hardState.Commit, LogIndex.Min(commit, Stable)),
+            Recovering
         );
         var request = new PersistRequest(
             ++handedOut,

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Store.Raft;
 
 /// <summary>What members say to each other. A closed hierarchy: each message has just the fields that mean something in
@@ -62,6 +64,21 @@ public abstract record Message(NodeId From, NodeId To, Term Term)
     /// </summary>
     public sealed record InstallSnapshot(NodeId From, NodeId To, Term Term, SnapshotMetadata Snapshot)
         : Message(From, To, Term);
+
+    /// <summary>Sent by a member that has lost log entries or its vote. The recipient enters the term if it is later
+    /// than its own, and responds unless it is recovering itself.</summary>
+    public sealed record RecoveryRequest(NodeId From, NodeId To, Term Term, ulong Nonce) : Message(From, To, Term);
+
+    /// <param name="End">The end of the sender's log, which is on its disk.</param>
+    /// <param name="Voters">The sender's configuration; empty while it has a membership change to apply.</param>
+    public sealed record RecoveryReply(
+        NodeId From,
+        NodeId To,
+        Term Term,
+        ulong Nonce,
+        LogEnd End,
+        ImmutableSortedSet<NodeId> Voters
+    ) : Message(From, To, Term);
 
     /// <summary>Stand for election now: the leader hands over (dissertation §3.10).</summary>
     public sealed record TimeoutNow(NodeId From, NodeId To, Term Term) : Message(From, To, Term);

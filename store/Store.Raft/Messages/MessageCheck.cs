@@ -27,6 +27,7 @@ public static class MessageCheck
             Message.AppendRejected rejected => FlawOf(rejected.Rejected)
                 ?? (rejected.HintIndex > rejected.Rejected ? "its hint lies behind what it rejects" : null),
             Message.ReadIndexReply reply => FlawOf(reply.Index),
+            Message.RecoveryReply reply => FlawOf(reply.End.Index),
             Message.InstallSnapshot install => FlawOf(install),
             _ => null,
         };

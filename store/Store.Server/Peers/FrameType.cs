@@ -20,6 +20,8 @@ enum FrameType : byte
     HashQuestion = 16,
     HashAnswer = 17,
     StateRequest = 18,
+    RecoveryRequest = 20,
+    RecoveryReply = 21,
 
     Ping = 32,
     Pong = 33,

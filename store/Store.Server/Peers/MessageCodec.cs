@@ -55,6 +55,13 @@ static class MessageCodec
                 Begin(frames, FrameType.VoteReply, m);
                 frames.WriteBool(m.Granted);
                 break;
+            case Message.RecoveryRequest m:
+                Begin(frames, FrameType.RecoveryRequest, m);
+                frames.WriteLong(m.Nonce);
+                break;
+            case Message.RecoveryReply m:
+                WriteRecoveryReply(frames, m);
+                break;
             case Message.TimeoutNow m:
                 Begin(frames, FrameType.TimeoutNow, m);
                 break;
@@ -97,7 +104,7 @@ static class MessageCodec
     /// <summary>Null for a frame that carries no Raft message. The memory stays with the message.</summary>
     public static Message? Read(FrameType type, ReadOnlyMemory<byte> payload, NodeId from, NodeId to)
     {
-        if (type is < FrameType.PreVote or > FrameType.StateRequest)
+        if (type is < FrameType.PreVote or > FrameType.RecoveryReply)
             return null;
         var reader = new PayloadReader(payload);
         var term = new Term(reader.Long());
@@ -126,6 +133,8 @@ static class MessageCodec
                 reader.Bool()
             ),
             FrameType.VoteReply => new Message.VoteReply(from, to, term, reader.Bool()),
+            FrameType.RecoveryRequest => new Message.RecoveryRequest(from, to, term, reader.Long()),
+            FrameType.RecoveryReply => ReadRecoveryReply(ref reader, from, to, term),
             FrameType.TimeoutNow => new Message.TimeoutNow(from, to, term),
             FrameType.Propose => ReadPropose(ref reader, from, to, term),
             FrameType.ReadIndexRequest => new Message.ReadIndexRequest(from, to, term, reader.Long()),
@@ -174,6 +183,27 @@ static class MessageCodec
             entries[i] = new(entryTerm, previous + (ulong)i + 1, (EntryKind)reader.Byte(), reader.Bytes());
         }
         return new(from, to, term, previous, previousTerm, commit, entries);
+    }
+
+    static void WriteRecoveryReply(FrameBuffer frames, Message.RecoveryReply message)
+    {
+        Begin(frames, FrameType.RecoveryReply, message);
+        frames.WriteLong(message.Nonce);
+        frames.WriteLong(message.End.Term.Value);
+        frames.WriteLong(message.End.Index.Value);
+        frames.WriteInt(message.Voters.Count);
+        foreach (var voter in message.Voters)
+            frames.WriteLong(voter.Value);
+    }
+
+    static Message.RecoveryReply ReadRecoveryReply(ref PayloadReader reader, NodeId from, NodeId to, Term term)
+    {
+        var nonce = reader.Long();
+        var end = new LogEnd(new(reader.Long()), new(reader.Long()));
+        var voters = new NodeId[reader.Count(8)];
+        for (var i = 0; i < voters.Length; i++)
+            voters[i] = new(reader.Long());
+        return new(from, to, term, nonce, end, [.. voters]);
     }
 
     static void WritePropose(FrameBuffer frames, Message.Propose message)

@@ -77,7 +77,8 @@ public static class BootRule
         var point = new SnapshotMetadata(index, term, config);
         // The snapshot's term was never voted in here if the log does not know it: a vote would have been synced before
         // it was sent.
-        var raised = state.Term < term ? new HardState(term, NodeId.None, index) : state with { Commit = index };
+        var raised =
+            state.Term < term ? new(term, NodeId.None, index, state.Recovering) : state with { Commit = index };
         return new(new(raised, point, [], index), new(0, raised, [], point));
     }
 

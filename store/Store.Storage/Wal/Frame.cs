@@ -135,6 +135,9 @@ enum FrameItem : byte
     /// <summary>Like Start, but only repeats where the log stands: the first item of each segment, so that the segments
     /// before it can go.</summary>
     Opening = 4,
+
+    /// <summary>No content: sets <see cref="Raft.HardState.Recovering"/> in the hard state before it.</summary>
+    Recovering = 5,
 }
 
 /// <summary>Builds one record in a buffer that is used again and again.</summary>
@@ -164,6 +167,8 @@ sealed class FrameWriter
         UInt64(state.Term.Value);
         UInt64(state.VotedFor.Value);
         UInt64(state.Commit.Value);
+        if (state.Recovering)
+            Byte((byte)FrameItem.Recovering);
     }
 
     internal void Add(FrameItem kind, SnapshotMetadata point)

@@ -240,6 +240,9 @@ sealed class WalRecovery
             case FrameItem.HardState:
                 hardState = reader.HardState();
                 break;
+            case FrameItem.Recovering:
+                hardState = hardState with { Recovering = true };
+                break;
             case FrameItem.Entries:
                 TakeEntries(ref reader, image, offset);
                 break;

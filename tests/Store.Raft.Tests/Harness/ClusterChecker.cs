@@ -85,6 +85,7 @@ sealed class ClusterChecker(TestCluster cluster)
                 $"{id} has applied {member.AppliedIndex}, the leader {leader.AppliedIndex}"
             );
             Check(member.Applied.SequenceEqual(committed), $"{id} has applied something else");
+            Check(member.Node.Recovery == RecoveryPhase.None, $"{id} is still recovering");
             Check(member.Node.Status.Config.Equals(leader.Node.Status.Config), $"{id} has another configuration");
         }
     }

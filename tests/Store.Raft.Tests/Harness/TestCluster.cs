@@ -52,6 +52,13 @@ sealed class TestCluster
 
     public void Restart(NodeId id, int written = 0) => members[id].Restart(RandomOf(id), written);
 
+    /// <summary>Restarts the member without its log and its vote.</summary>
+    public void LoseLog(int id, bool isNoticed = true)
+    {
+        this[id].Disk.Lose(this[id].AppliedPoint, isNoticed);
+        Restart(this[id].Id);
+    }
+
     public void Cut(int from, int to) => cut.Add((new((ulong)from), new((ulong)to)));
 
     public void Heal() => cut.Clear();

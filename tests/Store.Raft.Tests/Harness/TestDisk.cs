@@ -44,6 +44,14 @@ sealed class TestDisk
         queue.Clear();
     }
 
+    /// <summary>Replaces the log and the vote by an empty log after the state machine's point.</summary>
+    public void Lose(SnapshotMetadata applied, bool isNoticed)
+    {
+        queue.Clear();
+        entries.Clear();
+        (Snapshot, HardState) = (applied, new(applied.Term, NodeId.None, applied.Index, isNoticed));
+    }
+
     /// <summary>Forgets the entries up to the index, which the state machine on the same disk stands for.</summary>
     public void Compact(LogIndex index, MembershipConfig config)
     {

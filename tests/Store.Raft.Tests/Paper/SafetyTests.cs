@@ -118,17 +118,6 @@ public sealed class SafetyTests
         Assert.Equal(LogIndex.Zero, node.Status.Commit);
     }
 
-    /// <summary>A follower whose disk lost what it had acknowledged must not go on as if nothing had
-    /// happened.</summary>
-    [Fact]
-    public void A_lost_log_stops_the_process()
-    {
-        var e = Assert.Throws<InvariantException>(() =>
-            Following(EntryAt(1, 1)).Step(new Message.Heartbeat(Two, One, new(3), new(7), 0))
-        );
-        Assert.Contains("its log was lost or cut", e.Message, StringComparison.Ordinal);
-    }
-
     /// <summary>Figure 2: entries are on disk before they are acknowledged, and the own ones before they
     /// count.</summary>
     [Fact]

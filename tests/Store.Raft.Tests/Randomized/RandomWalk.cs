@@ -15,6 +15,7 @@ sealed class RandomWalk
     readonly List<(int Weight, Action Act)> actions;
     readonly int weights;
     int commands;
+    bool hasRemoved;
 
     public RandomWalk(int seed)
     {
@@ -44,6 +45,7 @@ sealed class RandomWalk
             // Each seed has its own mix of these: a little of everything at once seldom gets deep into anything.
             (Mixed(10), () => checker.Read(Any())),
             (Mixed(4), Crash),
+            (Mixed(1), LoseLog),
             (Mixed(3), Cut),
             (Mixed(3), Compact),
             (Mixed(3), ChangeMembership),
@@ -97,6 +99,14 @@ sealed class RandomWalk
 
     void Crash() => cluster.Restart(Any().Id, written: random.Next(3));
 
+    /// <summary>One member at a time, and only while the others are a quorum of every configuration so far.</summary>
+    void LoseLog()
+    {
+        var members = cluster.Members.Values;
+        if (!hasRemoved && !members.Any(m => m.Disk.HardState.Recovering || m.Node.Recovery != RecoveryPhase.None))
+            cluster.LoseLog((int)Any().Id.Value);
+    }
+
     void Cut()
     {
         if (random.Next(2) == 0)
@@ -137,6 +147,7 @@ sealed class RandomWalk
                 leader.Node.Propose([TestCluster.Change(ConfigChangeKind.Promote, (int)config.Learners[0].Value)]);
                 break;
             case 2 when config.Voters.Count > 2:
+                hasRemoved = true;
                 leader.Node.Propose([
                     TestCluster.Change(
                         ConfigChangeKind.Remove,
@@ -161,7 +172,10 @@ sealed class RandomWalk
             member.Sync();
         for (var i = 0; i < 20 && (i < 3 || cluster.Leader is null); i++)
             cluster.Tick(20);
-        var leader = cluster.Leader ?? throw new InvariantException("nobody leads after healing");
+        var leader = cluster.Leader
+            ?? throw new InvariantException(
+                $"no leader after healing: {string.Join('\n', cluster.Members.Values.Select(m => m.Node.Status))}"
+            );
         Invariant.Require(leader.Node.Propose([TestCluster.Command("the last")]) == ProposeError.None);
         cluster.Tick(30);
         Invariant.Require(cluster.Leader!.AppliedCommands[^1] == "the last");

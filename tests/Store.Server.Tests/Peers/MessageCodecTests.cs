@@ -22,6 +22,7 @@ public sealed class MessageCodecTests
             new Message.Heartbeat(From, To, Term, new(4), ulong.MaxValue),
             new Message.HeartbeatReply(From, To, Term, 12),
             new Message.TimeoutNow(From, To, Term),
+            new Message.RecoveryRequest(From, To, Term, 13),
             new Message.ReadIndexRequest(From, To, Term, 11),
             new Message.ReadIndexReply(From, To, Term, 11, new(10)),
             new Message.TransferLeader(From, To, Term, new(3)),
@@ -37,6 +38,17 @@ public sealed class MessageCodecTests
         var frames = new FrameBuffer();
         MessageCodec.Write(frames, message);
         Assert.Equal(message, Assert.Single(await Decode(frames.Written.ToArray())));
+    }
+
+    [Fact]
+    public async Task A_recovery_reply_keeps_its_voters()
+    {
+        var reply = new Message.RecoveryReply(From, To, Term, 13, new(new(6), new(5)), [From, To]);
+        var frames = new FrameBuffer();
+        MessageCodec.Write(frames, reply);
+        var decoded = Assert.IsType<Message.RecoveryReply>(Assert.Single(await Decode(frames.Written.ToArray())));
+        Assert.Equal([From, To], decoded.Voters);
+        Assert.Equal(reply, decoded with { Voters = reply.Voters });
     }
 
     [Fact]

@@ -1,0 +1,207 @@
+using Xunit;
+
+namespace Store.Raft.Tests;
+
+/// <summary>A member that has lost its log and its vote.</summary>
+public sealed class RecoveryTests
+{
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(2, 2)]
+    [InlineData(3, 1)]
+    [InlineData(3, 2)]
+    [InlineData(4, 2)]
+    [InlineData(5, 1)]
+    public void A_leader_or_a_follower_recovers(int voters, int victim)
+    {
+        var cluster = Started(voters);
+        cluster.LoseLog(victim);
+        cluster.Tick(60);
+        AssertRecovered(cluster, victim);
+    }
+
+    [Fact]
+    public void The_leader_is_elected_again_without_waiting_for_a_timeout()
+    {
+        var cluster = Started(3);
+        cluster.LoseLog(2);
+        cluster.Stabilize();
+        Assert.Same(cluster[1], cluster.Leader);
+        AssertRecovered(cluster, 2);
+    }
+
+    [Fact]
+    public void It_does_not_elect_a_member_that_lacks_what_it_acknowledged()
+    {
+        var cluster = new TestCluster(3);
+        cluster.Elect(1);
+        cluster.Isolate(3);
+        CommitWithoutTelling(cluster);
+        cluster.LoseLog(2);
+        cluster.Heal();
+        cluster.Isolate(1);
+        cluster.Tick(100);
+        Assert.Null(cluster.Leader);
+        Assert.Equal(RecoveryPhase.WaitingForQuorum, cluster[2].Node.Recovery);
+
+        cluster.Heal();
+        cluster.Tick(60);
+        AssertRecovered(cluster, 2);
+    }
+
+    [Fact]
+    public void While_catching_up_it_votes_only_for_a_log_that_covers_the_lost_entries()
+    {
+        var cluster = new TestCluster(3);
+        cluster.Elect(1);
+        cluster.Isolate(3);
+        CommitWithoutTelling(cluster);
+        cluster.Heal();
+        cluster.LoseLog(2);
+        Exchange(cluster, message => message is Message.RecoveryRequest or Message.RecoveryReply);
+        cluster.Wire.Clear();
+        cluster.Isolate(1);
+        cluster.Tick(100);
+        Assert.Null(cluster.Leader);
+        Assert.Equal(RecoveryPhase.CatchingUp, cluster[2].Node.Recovery);
+
+        cluster.Restart(cluster[2].Id);
+        Assert.Equal(RecoveryPhase.WaitingForQuorum, cluster[2].Node.Recovery);
+    }
+
+    [Fact]
+    public void It_skips_a_term_that_only_the_candidate_knows()
+    {
+        var cluster = new TestCluster(5);
+        // Member 5 is several terms ahead of the others, and only member 4 receives its request for a vote.
+        cluster[5].Node.Step(new Message.HeartbeatReply(cluster[1].Id, cluster[5].Id, new(7), 0));
+        cluster[5].Node.Campaign();
+        Exchange(cluster, message => message is not Message.RequestVote { To.Value: < 4 });
+        Assert.Equal(new(new(8), cluster[5].Id, LogIndex.Zero), cluster[4].Disk.HardState);
+
+        cluster.Wire.Clear();
+        cluster.Isolate(5);
+        cluster.LoseLog(4);
+        cluster.Stabilize();
+        Assert.Equal(RecoveryPhase.None, cluster[4].Node.Recovery);
+        Assert.True(cluster[4].Node.CurrentTerm > new Term(8));
+    }
+
+    [Fact]
+    public void It_does_not_respond_to_a_leader_or_a_candidate_before_a_quorum_has_responded()
+    {
+        var cluster = Started(3);
+        cluster.Isolate(3);
+        cluster.LoseLog(2);
+        var sent = new List<Message>();
+        cluster.Sent = (message, _) => sent.Add(message);
+        cluster[1].Node.ReadIndex(1);
+        cluster.Propose(1, "more");
+        cluster.Tick(60);
+        Assert.All(sent.Where(m => m.From == cluster[2].Id), m => Assert.IsType<Message.RecoveryRequest>(m));
+        Assert.Empty(cluster[1].Reads);
+    }
+
+    [Fact]
+    public void Responses_to_an_earlier_process_are_ignored()
+    {
+        var cluster = Started(3);
+        var replies = new List<Message>();
+        cluster.Sent = (message, _) => replies.Add(message);
+        cluster.LoseLog(2);
+        cluster.Stabilize();
+        cluster.LoseLog(2);
+        foreach (var reply in replies.OfType<Message.RecoveryReply>())
+            cluster[2].Node.Step(reply);
+        Assert.Equal(RecoveryPhase.WaitingForQuorum, cluster[2].Node.Recovery);
+    }
+
+    [Fact]
+    public void Two_of_five_recover_at_once()
+    {
+        var cluster = Started(5);
+        cluster.LoseLog(1);
+        cluster.LoseLog(2);
+        cluster.Tick(60);
+        AssertRecovered(cluster, 1);
+        AssertRecovered(cluster, 2);
+    }
+
+    [Fact]
+    public void Two_of_three_do_not_recover()
+    {
+        var cluster = Started(3);
+        cluster.LoseLog(1);
+        cluster.LoseLog(2);
+        cluster.Tick(100);
+        Assert.Null(cluster.Leader);
+        Assert.Equal(RecoveryPhase.WaitingForQuorum, cluster[1].Node.Recovery);
+    }
+
+    [Fact]
+    public void The_quorum_is_counted_in_the_current_configuration()
+    {
+        var cluster = Started(3);
+        cluster.Isolate(3);
+        foreach (var id in new[] { 4, 5 })
+        {
+            cluster.Add(new((ulong)id), MembershipConfig.Empty);
+            cluster[1].Node.Propose([TestCluster.Change(ConfigChangeKind.AddVoter, id)]);
+            cluster.Isolate(3);
+            cluster.Tick(3);
+        }
+        cluster.Heal();
+        cluster.Isolate(4);
+        cluster.Isolate(5);
+        cluster.LoseLog(3);
+        cluster.Tick(3);
+        Assert.Equal(RecoveryPhase.WaitingForQuorum, cluster[3].Node.Recovery);
+
+        cluster.Heal();
+        cluster.Tick(60);
+        AssertRecovered(cluster, 3);
+    }
+
+    [Fact]
+    public void A_loss_that_only_the_leader_can_notice_starts_a_recovery()
+    {
+        var cluster = new TestCluster(3);
+        cluster.Elect(1);
+        CommitWithoutTelling(cluster);
+        cluster.LoseLog(2, isNoticed: false);
+        cluster.Tick(60);
+        AssertRecovered(cluster, 2);
+    }
+
+    static TestCluster Started(int voters)
+    {
+        var cluster = new TestCluster(voters);
+        cluster.Elect(1);
+        cluster.Propose(1, "acknowledged");
+        cluster.Stabilize();
+        return cluster;
+    }
+
+    /// <summary>Only the leader applies the entry, so the followers have it in their logs alone.</summary>
+    static void CommitWithoutTelling(TestCluster cluster)
+    {
+        cluster.Propose(1, "acknowledged");
+        Exchange(cluster, message => message is not Message.AppendEntries { Entries.Count: 0 });
+        cluster.Wire.Clear();
+        Assert.Equal(["acknowledged"], cluster[1].AppliedCommands);
+        Assert.Empty(cluster[2].AppliedCommands);
+    }
+
+    static void Exchange(TestCluster cluster, Func<Message, bool> which)
+    {
+        for (cluster.Settle(); cluster.Wire.Any(which); cluster.Settle())
+            cluster.Deliver(which);
+    }
+
+    static void AssertRecovered(TestCluster cluster, int id)
+    {
+        Assert.False(cluster[id].Disk.HardState.Recovering);
+        Assert.Equal(["acknowledged"], cluster[id].AppliedCommands);
+        Assert.Equal(cluster.Leader!.AppliedIndex, cluster[id].AppliedIndex);
+    }
+}
