@@ -1,4 +1,4 @@
-using System.Buffers;
+using System.Text;
 using Microsoft.AspNetCore.Http;
 
 namespace Store.Server;
@@ -9,35 +9,22 @@ namespace Store.Server;
 /// brings what has gathered to the file.
 /// </summary>
 /// <remarks>
-/// Where the file is slower than the calls, lines are lost and not time: a full or hanging disk for logs must not take
-/// the store down. How many were lost stands in the next line that gets through, and in
-/// storecluster_audit_events_dropped_total: an alert on that is part of an audit.
+/// The audit log fails open: if the output is blocked or too slow, events are dropped and requests continue, because a
+/// full log disk must not take the store down. A notice in the log and storecluster_audit_events_dropped_total report
+/// the number of dropped events.
 /// </remarks>
 sealed class AuditLog : IAsyncDisposable
 {
-    /// <summary>Lines that wait, in all; and what is written at once, between two of which the file may be put
-    /// aside.</summary>
-    const int WaitingBytesMax = 16 << 20,
-        PieceBytes = 64 << 10;
+    const int WaitingBytesMax = 16 << 20;
 
-    readonly LogOutput output;
+    readonly QueuedOutput output;
     readonly TimeProvider time;
-    readonly Lock gate = new();
-    readonly SemaphoreSlim wake = new(0, 1);
-    readonly Task writing;
-    ArrayBufferWriter<byte> waiting = new(),
-        spare = new();
-    long lost;
-    bool ended;
 
     AuditLog(AuditLevel level, LogOutput output, TimeProvider time)
     {
-        (Level, this.output, this.time) = (level, output, time);
-        writing = Task.Factory.StartNew(
-            Write,
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
+        (Level, this.time) = (level, time);
+        this.output = new(output, WaitingBytesMax, StoreMetrics.AuditEventsDropped, dropped =>
+            Encoding.UTF8.GetBytes($"{{\"time\":\"{Now:O}\",\"dropped\":{dropped}}}\n")
         );
     }
 
@@ -51,7 +38,7 @@ sealed class AuditLog : IAsyncDisposable
             : To(
                 options.Level,
                 options.Path == "-"
-                    ? LogOutput.To(Console.OpenStandardOutput())
+                    ? StandardStream.Output
                     : LogFile.OpenPrivate(options.Path, options.Rotation, time, "--audit-log-path"),
                 time
             );
@@ -77,84 +64,16 @@ sealed class AuditLog : IAsyncDisposable
 
     public TimeSpan Since(long start) => time.GetElapsedTime(start);
 
-    /// <param name="line">With its end.</param>
-    public void Add(ReadOnlySpan<byte> line)
+    /// <inheritdoc cref="QueuedOutput.Write"/>
+    public void Add(ReadOnlySpan<byte> line) => output.Write(line);
+
+    /// <inheritdoc cref="QueuedOutput.Flush"/>
+    public void Flush() => output.Flush();
+
+    /// <inheritdoc cref="QueuedOutput.Dispose"/>
+    public ValueTask DisposeAsync()
     {
-        lock (gate)
-        {
-            if (ended || waiting.WrittenCount + line.Length > WaitingBytesMax)
-            {
-                Lose(1);
-                return;
-            }
-
-            if (lost > 0)
-            {
-                waiting.Write(System.Text.Encoding.UTF8.GetBytes($"{{\"time\":\"{Now:O}\",\"dropped\":{lost}}}\n"));
-                lost = 0;
-            }
-
-            waiting.Write(line);
-            if (wake.CurrentCount == 0)
-                wake.Release();
-        }
-    }
-
-    void Lose(int lines)
-    {
-        lost += lines;
-        StoreMetrics.AuditEventsDropped.Add(lines);
-    }
-
-    void Write()
-    {
-        while (true)
-        {
-            wake.Wait();
-            bool last;
-            lock (gate)
-            {
-                (waiting, spare) = (spare, waiting);
-                last = ended;
-            }
-
-            for (var rest = spare.WrittenSpan; !rest.IsEmpty; )
-            {
-                var piece = rest[..EndOfPiece(rest)];
-                rest = rest[piece.Length..];
-                if (output.TryWrite(piece))
-                    continue;
-                lock (gate)
-                    Lose(piece.Count((byte)'\n'));
-            }
-
-            spare.ResetWrittenCount();
-            if (last)
-                return;
-        }
-    }
-
-    /// <summary>Whole lines, at least one.</summary>
-    static int EndOfPiece(ReadOnlySpan<byte> lines)
-    {
-        if (lines.Length <= PieceBytes)
-            return lines.Length;
-        var end = lines[..PieceBytes].LastIndexOf((byte)'\n');
-        return 1 + (end >= 0 ? end : lines.IndexOf((byte)'\n'));
-    }
-
-    /// <summary>Everything that waits is written before.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        lock (gate)
-        {
-            ended = true;
-            if (wake.CurrentCount == 0)
-                wake.Release();
-        }
-
-        await writing;
         output.Dispose();
-        wake.Dispose();
+        return ValueTask.CompletedTask;
     }
 }

@@ -18,6 +18,8 @@ static class ServiceManager
         try
         {
             using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+            // A service manager that does not read its socket must not block the member.
+            socket.SendTimeout = (int)QueuedOutput.FlushTimeout.TotalMilliseconds;
             // '@' stands for the zero byte before an abstract name.
             socket.Connect(new UnixDomainSocketEndPoint(name[0] == '@' ? '\0' + name[1..] : name));
             socket.Send(Encoding.ASCII.GetBytes("READY=1"));

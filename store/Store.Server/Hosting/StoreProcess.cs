@@ -23,11 +23,8 @@ public static class StoreProcess
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         try
         {
-            using var lines = new LogLines(
-                LogOutput.Open(options.Log, TimeProvider.System),
-                options.Log,
-                TimeProvider.System
-            );
+            using var lines = LogLines.Open(options.Log, TimeProvider.System);
+            ProcessExit.FlushOnCrash(lines.Flush);
             return await RunAsync(options, lines);
         }
         catch (Exception exception)
@@ -50,9 +47,9 @@ public static class StoreProcess
     {
         // Kubernetes copies this file into the pod's status, where the operator shows it to users.
         const string terminationLog = "/dev/termination-log";
+        ProcessExit.Print(end.Message);
         try
         {
-            await Console.Error.WriteLineAsync("store: " + end.Message);
             if (File.Exists(terminationLog))
                 await File.WriteAllTextAsync(terminationLog, end.Message.Split('\n')[0]);
         }
@@ -93,6 +90,8 @@ public static class StoreProcess
         MetricsPage.Open();
         using var traces = OtlpTraces.Start(options.Traces);
         await using var audit = AuditLog.Open(options.Audit, TimeProvider.System);
+        if (audit is not null)
+            ProcessExit.FlushOnCrash(audit.Flush);
         await using var ports = await ClientPorts.BindAsync(options, logging, TimeProvider.System, stopping);
         await using var node = await StoreNode.StartAsync(options, TimeProvider.System, logger, stopping);
         await ports.BindDebugAsync(options.DataDirectory, stopping);
@@ -115,7 +114,10 @@ public static class StoreProcess
             await compacting.CancelAsync();
             await compactor;
             if (end is not null)
+            {
+                lines.Flush();
                 return await ExitAsync(end);
+            }
 
             Log.Closing(
                 logger,

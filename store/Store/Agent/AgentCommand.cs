@@ -124,8 +124,8 @@ static class AgentCommand
                 Console.WriteLine(Help);
                 return 0;
             }
-            var logs = LogsOf(given);
-            using var lines = new LogLines(LogOutput.Open(logs, TimeProvider.System), logs, TimeProvider.System);
+            using var lines = LogLines.Open(LogsOf(given), TimeProvider.System);
+            ProcessExit.FlushOnCrash(lines.Flush);
             using var logging = LoggerFactory.Create(builder =>
                 builder.SetMinimumLevel(LogLevel.Trace).AddProvider(lines)
             );
@@ -143,7 +143,7 @@ static class AgentCommand
         }
         catch (Exception e) when (e is FlagException or BackupException or StorageException)
         {
-            await Console.Error.WriteLineAsync("store: " + e.Message);
+            ProcessExit.Print(e.Message);
             return 1;
         }
     }

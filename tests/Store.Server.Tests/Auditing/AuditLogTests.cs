@@ -222,7 +222,7 @@ public sealed class AuditLogTests : IDisposable
             Hanging.TrySetResult();
             Go.Wait();
             Lines += line.Count((byte)'\n');
-            End = Encoding.UTF8.GetString(line[^Math.Min(line.Length, 200)..]);
+            End += Encoding.UTF8.GetString(line[^Math.Min(line.Length, 200)..]);
         }
 
         public override void Dispose() => Go.Dispose();

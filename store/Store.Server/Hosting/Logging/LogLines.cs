@@ -18,16 +18,43 @@ sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, Tim
     /// <summary>Of a field or an exception. Some hold what a client has sent, which can be megabytes.</summary>
     const int TextMax = 16 << 10;
 
+    /// <summary>The bound of each output's queue: several thousand typical lines.</summary>
+    const int QueuedBytesMax = 1 << 20;
+
     static readonly JsonWriterOptions Json = new()
     {
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    readonly bool json = options.Json;
-    readonly LogLevel minimum = options.Level;
     readonly ConcurrentDictionary<string, ILogger> loggers = new(StringComparer.Ordinal);
     readonly Lock gate = new();
     bool disposed;
+
+    /// <summary>Opens the configured outputs. Each has its own queue, so logging never blocks the caller, and a blocked
+    /// output does not affect the others.</summary>
+    /// <exception cref="FlagException">A file cannot be written.</exception>
+    public static LogLines Open(LogOptions options, TimeProvider time)
+    {
+        var outputs = options.Outputs.Select(name => LogOutput.Named(name, options.Rotation, time)).ToList();
+        return new([.. outputs.Select(Queue)], options, time);
+
+        LogOutput Queue(LogOutput output) =>
+            new QueuedOutput(output, QueuedBytesMax, StoreMetrics.LogLinesDropped, Notice);
+
+        ReadOnlyMemory<byte> Notice(long dropped)
+        {
+            const string message = "dropped log lines because the log output was blocked or failing";
+            KeyValuePair<string, object?>[] fields = [new("dropped", dropped)];
+            return Format(options, time, "Store/LogLinesDropped", LogLevel.Warning, message, fields, null);
+        }
+    }
+
+    /// <inheritdoc cref="LogOutput.Flush"/>
+    public void Flush()
+    {
+        foreach (var output in outputs)
+            output.Flush();
+    }
 
     public ILogger CreateLogger(string categoryName) => loggers.GetOrAdd(categoryName, name => new Logger(this, name));
 
@@ -38,9 +65,9 @@ sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, Tim
             if (disposed)
                 return;
             disposed = true;
-            foreach (var output in outputs)
-                output.Dispose();
         }
+        foreach (var output in outputs)
+            output.Dispose();
     }
 
     /// <summary>As etcd writes times: with "Z" at the end for UTC, else with an offset such as "+0100".</summary>
@@ -50,23 +77,35 @@ sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, Tim
 
     void Write(string caller, LogLevel level, string message, object? state, Exception? exception)
     {
-        var line = new ArrayBufferWriter<byte>(256);
-        var now = TextOf(time.GetLocalNow());
-        message = Shorten(message);
-        if (json)
-            WriteJson(line, now, caller, level, message, state, exception);
-        else
-            WriteConsole(line, now, caller, level, message, state, exception);
-        line.Write("\n"u8);
+        var line = Format(options, time, caller, level, message, state, exception);
         lock (gate)
         {
             if (disposed)
                 return;
-            // Standard error may be a file on a full disk, or a terminal that is gone: a line is lost then, and nobody
-            // who logs may fail for it.
             foreach (var output in outputs)
-                output.TryWrite(line.WrittenSpan);
+                output.TryWrite(line.Span);
         }
+    }
+
+    static ReadOnlyMemory<byte> Format(
+        LogOptions options,
+        TimeProvider time,
+        string caller,
+        LogLevel level,
+        string message,
+        object? state,
+        Exception? exception
+    )
+    {
+        var line = new ArrayBufferWriter<byte>(256);
+        var now = TextOf(time.GetLocalNow());
+        message = Shorten(message);
+        if (options.Json)
+            WriteJson(line, now, caller, level, message, state, exception);
+        else
+            WriteConsole(line, now, caller, level, message, state, exception);
+        line.Write("\n"u8);
+        return line.WrittenMemory;
     }
 
     static void WriteJson(
@@ -226,6 +265,7 @@ sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, Tim
     /// </summary>
     LogLevel Threshold(string category) =>
         category.StartsWith("Grpc.", StringComparison.Ordinal) ? LogLevel.Critical
-        : category.StartsWith("Microsoft.", StringComparison.Ordinal) && minimum < LogLevel.Warning ? LogLevel.Warning
-        : minimum;
+        : category.StartsWith("Microsoft.", StringComparison.Ordinal) && options.Level < LogLevel.Warning
+            ? LogLevel.Warning
+        : options.Level;
 }

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace Store.Server;
 
 /// <summary>Where lines go. Called by one thread at a time.</summary>
@@ -21,20 +19,20 @@ abstract class LogOutput : IDisposable
         }
     }
 
+    /// <summary>Waits, for a bounded time, until the lines so far have left the process.</summary>
+    public virtual void Flush() { }
+
     public abstract void Dispose();
 
+    /// <param name="name">One of <see cref="LogOptions.Outputs"/>.</param>
     /// <exception cref="FlagException">A file cannot be written.</exception>
-    public static ImmutableArray<LogOutput> Open(LogOptions options, TimeProvider time) =>
-        [
-            .. options.Outputs.Select<string, LogOutput>(output =>
-                output switch
-                {
-                    "stdout" => To(Console.OpenStandardOutput()),
-                    "default" or "stderr" => To(Console.OpenStandardError()),
-                    _ => LogFile.Open(output, options.Rotation, time),
-                }
-            ),
-        ];
+    public static LogOutput Named(string name, LogRotation? rotation, TimeProvider time) =>
+        name switch
+        {
+            "stdout" => StandardStream.Output,
+            "default" or "stderr" => StandardStream.Error,
+            _ => LogFile.Open(name, rotation, time),
+        };
 
     public static LogOutput To(Stream stream) => new StreamOutput(stream);
 

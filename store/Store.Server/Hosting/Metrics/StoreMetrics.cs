@@ -165,6 +165,10 @@ public static class StoreMetrics
         "storecluster_peer_messages_refused_total",
         "What peers have said that no member would say."
     );
+    public static readonly Tally LogLinesDropped = Counter(
+        "storecluster_log_lines_dropped_total",
+        "Total number of log lines dropped because a log output was blocked or failing."
+    );
     public static readonly Tally AuditEventsDropped = Counter(
         "storecluster_audit_events_dropped_total",
         "Audit events lost because the file could not be written as fast as they came."
