@@ -86,10 +86,10 @@ public sealed partial class RaftNode
         }
         switch (message)
         {
-            // These ask whoever leads for something and are no part of the agreement: their terms mean nothing.
+            // These requests are not part of the consensus protocol, so their terms never change this member's term.
             case Message.Propose propose:
-                if (role.Kind == RaftRole.Leader)
-                    role.Propose(propose.Entries);
+                if (propose.Term == Term)
+                    role.ProposeForwarded(propose.Entries);
                 return;
             case Message.ReadIndexRequest request:
                 role.ReadIndex(request.From, request.Term, request.Context);
@@ -121,7 +121,8 @@ public sealed partial class RaftNode
             Campaign(transfer: false);
     }
 
-    /// <summary>Proposes commands, in order; a follower passes them on to the leader. All are taken or none.</summary>
+    /// <summary>Proposes commands in order, all or none. A follower forwards them to the leader. They enter the log in
+    /// the current term or never.</summary>
     public ProposeError Propose(IReadOnlyList<ProposedEntry> entries)
     {
         if (!Config.Voters.IsEmpty && !Config.Contains(Id))

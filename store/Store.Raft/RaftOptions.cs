@@ -26,6 +26,9 @@ public sealed record RaftOptions
     /// <summary>A deliberate mistake for the simulator, to see it caught: entries of earlier terms are committed by
     /// counting (Raft, figure 8).</summary>
     internal bool CountsOldTerms { get; init; }
+
+    /// <summary>A planted bug for the simulator: the leader drops forwarded proposals during a transfer.</summary>
+    internal bool DropsInTransfer { get; init; }
 }
 
 /// <summary>What a member knows when it starts: its disk, read.</summary>

@@ -83,8 +83,8 @@ public abstract record Message(NodeId From, NodeId To, Term Term)
     /// <summary>Stand for election now: the leader hands over (dissertation §3.10).</summary>
     public sealed record TimeoutNow(NodeId From, NodeId To, Term Term) : Message(From, To, Term);
 
-    /// <summary>A follower passes commands on to the leader. Carries no term of its own: it is not part of the
-    /// agreement.</summary>
+    /// <summary>A follower forwards commands to the leader. They are appended only in <paramref name="Term"/>, so the
+    /// follower knows that they are lost once it has applied an entry of a later term without seeing them.</summary>
     public sealed record Propose(NodeId From, NodeId To, Term Term, IReadOnlyList<ProposedEntry> Entries)
         : Message(From, To, Term);
 

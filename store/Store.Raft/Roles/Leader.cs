@@ -18,6 +18,11 @@ sealed class Leader : Role
     /// </summary>
     LogIndex pendingConfig;
     NodeId transferTarget;
+
+    /// <summary>Proposals that followers forwarded during a transfer. They are appended if it aborts. If it succeeds,
+    /// the followers propose them again.</summary>
+    readonly List<IReadOnlyList<ProposedEntry>> held = [];
+    long heldBytes;
     int heartbeatElapsed;
     int electionElapsed;
 
@@ -60,7 +65,7 @@ sealed class Leader : Role
         if (++electionElapsed >= Node.Options.ElectionTimeoutTicks)
         {
             electionElapsed = 0;
-            transferTarget = NodeId.None;
+            AbortTransfer();
             if (!replicator.QuorumActive())
             {
                 Node.BecomeFollower(Node.Term, NodeId.None);
@@ -132,6 +137,17 @@ sealed class Leader : Role
         return ProposeError.None;
     }
 
+    public override void ProposeForwarded(IReadOnlyList<ProposedEntry> entries)
+    {
+        if (Propose(entries) != ProposeError.TransferInProgress || entries.Count == 0 || Node.Options.DropsInTransfer)
+            return;
+        var uncommitted = Node.Log.BytesBetween(Node.Commit, Node.Log.LastIndex);
+        if (uncommitted + heldBytes >= Node.Options.UncommittedBytesMax)
+            return;
+        held.Add(entries);
+        heldBytes += entries.Sum(entry => (long)entry.Data.Length);
+    }
+
     public override void ReadIndex(NodeId from, Term term, ulong context)
     {
         if (HasCommittedInTerm && ConfirmsAlone(from, term))
@@ -147,7 +163,7 @@ sealed class Leader : Role
     {
         if (target == transferTarget)
             return;
-        transferTarget = NodeId.None;
+        AbortTransfer();
         if (replicator.Find(target) is not { IsLearner: false } member)
             return;
         transferTarget = target;
@@ -183,7 +199,7 @@ sealed class Leader : Role
         }
         replicator.Configure();
         if (replicator.Find(transferTarget) is not { IsLearner: false })
-            transferTarget = NodeId.None;
+            AbortTransfer();
         // The majority may be smaller now, and entries or reads that waited for the old one are through.
         AdvanceCommit();
         AnswerReads();
@@ -274,6 +290,15 @@ sealed class Leader : Role
             return;
         Node.CommitTo(match);
         wantsFlush = true;
+    }
+
+    void AbortTransfer()
+    {
+        transferTarget = NodeId.None;
+        foreach (var entries in held)
+            Propose(entries);
+        held.Clear();
+        heldBytes = 0;
     }
 
     void HandOverWhenCaughtUp(Progress target)

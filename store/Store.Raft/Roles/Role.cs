@@ -28,6 +28,9 @@ abstract class Role(RaftNode node)
 
     public virtual ProposeError Propose(IReadOnlyList<ProposedEntry> entries) => ProposeError.NoLeader;
 
+    /// <summary>A follower has forwarded entries in the current term. Only a leader accepts them.</summary>
+    public virtual void ProposeForwarded(IReadOnlyList<ProposedEntry> entries) { }
+
     /// <param name="term">The term in which the asking member was when it asked.</param>
     public virtual void ReadIndex(NodeId from, Term term, ulong context) { }
 

@@ -6,7 +6,7 @@ namespace Store.State;
 /// </summary>
 sealed class PendingProposals(long timeoutTicks)
 {
-    readonly Dictionary<ulong, (long StartTick, int Bytes)> waiting = [];
+    readonly Dictionary<ulong, (long StartTick, ReadOnlyMemory<byte> Command)> waiting = [];
     readonly Queue<(ulong RequestId, long StartTick)> arrivals = new();
 
     public int Count => waiting.Count;
@@ -16,20 +16,32 @@ sealed class PendingProposals(long timeoutTicks)
 
     public IReadOnlyCollection<ulong> Ids => waiting.Keys;
 
-    public void Add(ulong requestId, int bytes, long now)
+    /// <param name="command">Kept in case it must be proposed again. Empty for a membership change.</param>
+    public void Add(ulong requestId, ReadOnlyMemory<byte> command, long now)
     {
-        waiting.Add(requestId, (now, bytes));
-        Bytes += bytes;
+        waiting.Add(requestId, (now, command));
+        Bytes += command.Length;
         arrivals.Enqueue((requestId, now));
     }
 
     public bool Contains(ulong requestId) => waiting.ContainsKey(requestId);
 
+    public ReadOnlyMemory<byte> CommandOf(ulong requestId) => waiting[requestId].Command;
+
+    /// <summary>Those of the requests that are still pending, oldest first.</summary>
+    public List<ulong> InOrder(IReadOnlySet<ulong> requestIds) =>
+        [
+            .. arrivals
+                .Select(arrival => arrival.RequestId)
+                .Where(id => requestIds.Contains(id) && Contains(id))
+                .Distinct(),
+        ];
+
     public bool Remove(ulong requestId)
     {
         if (!waiting.Remove(requestId, out var proposal))
             return false;
-        Bytes -= proposal.Bytes;
+        Bytes -= proposal.Command.Length;
         return true;
     }
 

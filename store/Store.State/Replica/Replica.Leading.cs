@@ -29,6 +29,9 @@ public sealed partial class Replica
     /// <summary>Renewed leases for which the log says since then that all of their time is left.</summary>
     readonly Dictionary<LeaseId, LogIndex> lifted = [];
 
+    /// <summary>In <see cref="lifted"/>: a transfer blocked the checkpoint. The next renewal proposes it.</summary>
+    static readonly LogIndex NotProposed = new(ulong.MaxValue);
+
     bool KnowsLeases => IsLeader && !removed && state.Applied >= leadingFrom;
 
     /// <summary>This leader has started the time of all leases with lower ids; null when it has started all. A lease
@@ -53,8 +56,9 @@ public sealed partial class Replica
         TakeUp(lease);
         if (leases.IsExpired(id, now))
             return new(StoreError.None, 0, IsPending: true);
-        if (leases.Renew(id, now))
+        if (leases.Renew(id, now) || lifted.GetValueOrDefault(id) == NotProposed)
         {
+            lifted[id] = NotProposed;
             if (!ProposeAsLeader(Checkpoint([(id, 0)])))
                 return new(StoreError.NotLeader, 0);
             lifted[id] = raft.Status.LastIndex;

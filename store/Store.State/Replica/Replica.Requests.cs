@@ -28,7 +28,7 @@ public sealed partial class Replica
             return;
         }
 
-        pending.Add(requestId, command.Length, now);
+        pending.Add(requestId, command, now);
         proposals.Add(new(EntryKind.Normal, command));
         proposalIds.Add(requestId);
         proposalsArrived = true;
@@ -51,7 +51,7 @@ public sealed partial class Replica
             return;
         }
 
-        pending.Add(change.RequestId, bytes: 0, now);
+        pending.Add(change.RequestId, command: default, now);
         changes.Enqueue((kind, change));
         proposalsArrived = true;
     }
@@ -228,29 +228,6 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>Requests that went to leaders of the past, and the last term of these.</summary>
-    readonly HashSet<ulong> entrusted = [];
-    Term entrustedTerm;
-
-    void Entrust(Term to)
-    {
-        entrustedTerm = to;
-        entrusted.UnionWith(pending.Ids);
-        entrusted.ExceptWith(proposalIds);
-        entrusted.ExceptWith(changes.Select(waiting => waiting.Change.RequestId));
-    }
-
-    /// <summary>What has survived of a term stands in the log before the entries of later ones. So whoever waits for
-    /// more of it need not wait until the time is over.</summary>
-    void AnswerLost(Term applied)
-    {
-        if (entrusted.Count == 0 || applied <= entrustedTerm)
-            return;
-        foreach (var requestId in entrusted.Where(pending.Remove))
-            replies.Add(new(requestId, StoreError.TimeoutDueToLeaderFail, null));
-        entrusted.Clear();
-    }
-
     /// <summary>
     /// The fate of the request is unknown; the error tells what probably happened to it: the leader it went to was lost
     /// just before another was elected, or the leader, or the quorum, could not be reached.
@@ -299,9 +276,11 @@ public sealed partial class Replica
 
     void FinishTransfer()
     {
-        if (transfer is not { } handOver || leader != handOver.Target)
+        if (transfer is not { } handOver || leader.IsNone || leader == self)
             return;
-        replies.Add(new(handOver.RequestId, StoreError.None, null));
+        replies.Add(
+            new(handOver.RequestId, leader == handOver.Target ? StoreError.None : StoreError.LeaderChanged, null)
+        );
         transfer = null;
     }
 }

@@ -193,6 +193,7 @@ public sealed partial class Replica
         this.state.GiveWayTo(state);
         this.state = state;
         restoring = null;
+        MarkProposalsUndecidable();
         raft.Applied(state.Applied);
         retention.EngineFlushed(state.Applied);
         LeaveIfRemoved();
@@ -317,7 +318,7 @@ public sealed partial class Replica
             if (result is not null)
                 Answer(result);
         }
-        AnswerLost(entries[^1].Term);
+        RetryLostProposals(entries[^1].Term);
         raft.Applied(entries[^1].Index);
         publish = true;
         if (IsLeader)
@@ -384,11 +385,11 @@ public sealed partial class Replica
         var wasLeader = IsLeader;
         var (previous, previousTerm) = (leader, term);
         (leader, term, role) = (raft.Leader, raft.CurrentTerm, raft.Role);
-        if (leader != previous && !previous.IsNone)
-            Entrust(previousTerm);
+        if (term != previousTerm)
+            OrphanProposals(previousTerm);
         if (IsLeader || wasLeader)
             ChangeLead();
-        if (leader != previous)
+        if (leader != previous || term != previousTerm)
             ChangeLeader();
         FinishTransfer();
     }

@@ -48,7 +48,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_proposal_that_was_lost_with_the_leader_is_answered_when_the_next_one_leads()
+    public void A_proposal_that_was_lost_with_the_leader_is_proposed_again_to_the_next_one()
     {
         var trio = new ReplicaTrio();
         var (old, follower) = (trio.Leader, trio.Follower);
@@ -56,7 +56,39 @@ public sealed class ReplicaTests
         follower.Propose(Put(7, "lost"));
         trio.Settle();
         trio.Tick(40);
-        Assert.Equal(StoreError.TimeoutDueToLeaderFail, trio.ReplyTo(7).Error);
+        Assert.Equal(StoreError.None, trio.ReplyTo(7).Error);
+        Assert.Equal(new Revision(2), follower.State.View.Revision);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_proposal_forwarded_during_a_transfer_is_applied_once(bool transferAborts)
+    {
+        var trio = new ReplicaTrio();
+        var (old, follower) = (trio.Leader, trio.Follower);
+        var target = trio.Ids.Single(id => trio[id] != old && trio[id] != follower);
+        if (transferAborts)
+            trio.Cut(trio[target]);
+        old.TransferLeadership(6, target);
+        follower.Propose(Put(7, "k"));
+        trio.Settle();
+        trio.Tick(30);
+        Assert.Equal(transferAborts, old.IsLeader);
+        Assert.Equal(StoreError.None, trio.ReplyTo(7).Error);
+        Assert.Equal(new Revision(2), follower.State.View.Revision);
+    }
+
+    [Fact]
+    public void A_proposal_that_was_forwarded_in_an_earlier_term_is_not_appended()
+    {
+        var trio = new ReplicaTrio();
+        var before = trio.Leader.Status;
+        var late = new ProposedEntry(EntryKind.Normal, Google.Protobuf.MessageExtensions.ToByteArray(Put(7, "k")));
+        trio.Leader.Receive(
+            new Message.Propose(trio.Follower.Status.Id, before.Id, new(before.Term.Value - 1), [late])
+        );
+        Assert.Equal(before.LastIndex, trio.Leader.Status.LastIndex);
     }
 
     /// <summary>The core takes each of these for a mistake of its own, and ends the process.</summary>
