@@ -29,7 +29,7 @@ enum FrameType : byte
     Request = 40,
     Response = 41,
 
-    /// <summary>The sender's term (8): before each round, and as a sign of life between rounds.</summary>
+    /// <summary>The sender's term (8), as the first frame of a transfer.</summary>
     SnapshotBegin = 50,
 
     /// <summary>One piece as the storage cut it.</summary>

@@ -66,6 +66,7 @@ sealed class PeerRequests(PeerNetwork network, NodeId id) : IAsyncDisposable
                         or InvalidDataException
                         or TimeoutException
                         or ObjectDisposedException
+                || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested)
             )
         {
             return null;
@@ -82,8 +83,9 @@ sealed class PeerRequests(PeerNetwork network, NodeId id) : IAsyncDisposable
         await writing.WaitAsync(cancellationToken);
         try
         {
-            connection ??= await ConnectAsync(cancellationToken);
-            await connection.WriteAsync(frame.WrittenMemory, cancellationToken);
+            // Not the caller's token: a canceled write would break the connection for all other requests.
+            connection ??= await ConnectAsync(stopping.Token);
+            await connection.WriteAsync(frame.WrittenMemory, stopping.Token);
         }
         catch
         {

@@ -1,10 +1,12 @@
-using System.Buffers;
 using System.IO.Pipelines;
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Store.Raft;
 using Store.State;
 using Store.Storage;
+using Frames = System.Collections.Generic.IAsyncEnumerator<(
+    Store.Server.FrameType Type,
+    System.ReadOnlyMemory<byte> Payload
+)>;
 
 namespace Store.Server;
 
@@ -12,13 +14,14 @@ namespace Store.Server;
 /// Takes in snapshots of the whole state. Once one is durable the core is told; when the core accepts it the loop asks
 /// for it by its point (<see cref="Take"/>). A snapshot that the core does not want, because the log caught up
 /// meanwhile, is thrown away.
+/// <para>
+/// One snapshot is received at a time, to bound the disk space. A transfer gives up its place as soon as this member
+/// enters a later term, or when its sender falls silent (<see cref="SnapshotChannel"/>).
+/// </para>
 /// </summary>
 sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, TimeProvider time, ILogger logger)
     : IDisposable
 {
-    /// <summary>A sender that is silent for so long is gone, whatever TCP believes. Others wait behind it.</summary>
-    internal static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(60);
-
     readonly Lock gate = new();
     readonly SemaphoreSlim oneAtATime = new(1, 1);
     ReceivedSnapshot? waiting;
@@ -30,39 +33,68 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         CancellationToken cancellationToken
     )
     {
-        await oneAtATime.WaitAsync(cancellationToken);
+        await using var channel = new SnapshotChannel(
+            input,
+            output.AsStream(leaveOpen: true),
+            PeerNetwork.BytesSentTo(from),
+            time,
+            cancellationToken
+        );
         try
         {
-            var term = new StrongBox<Term>();
-            var received = await store.ReceiveAsync(
-                PiecesAsync(from, input, term, cancellationToken),
-                cancellationToken
-            );
-            Check(received, new(from, self, term.Value, received.Metadata));
-            Log.SnapshotReceived(logger, from.ToString(), received.Metadata.Index.Value);
-            StoreMetrics.SnapshotsReceived.Add(1, new KeyValuePair<string, object?>("From", from.ToString()));
-            await OfferAsync(received, from, term.Value);
-            await ConfirmAsync(output, cancellationToken);
+            await using var frames = channel.ReceiveAsync(channel.Aborted).GetAsyncEnumerator(channel.Aborted);
+            await TransferAsync(from, channel, frames);
+            await channel.SendAsync(FrameType.SnapshotTaken, default);
         }
         catch (Exception e)
         {
             StoreMetrics.SnapshotReceiveFailures.Add(1, new KeyValuePair<string, object?>("From", from.ToString()));
-            var reason = e switch
-            {
-                StorageException => e.Message,
-                OperationCanceledException when !cancellationToken.IsCancellationRequested =>
-                    $"no piece of it has come for {SilenceMax.TotalSeconds} s",
-                _ => null,
-            };
-            if (reason is null)
+            if ((e is StorageException ? e.Message : channel.AbortReason) is not { } reason)
                 throw;
-            // The sender sees the connection end and tries again.
+            // The sender sees the connection close and tries again.
             Log.SnapshotNotReceived(logger, from.ToString(), reason);
+        }
+    }
+
+    async Task TransferAsync(NodeId from, SnapshotChannel channel, Frames frames)
+    {
+        if (!await frames.MoveNextAsync() || frames.Current.Type != FrameType.SnapshotBegin)
+            throw new InvalidDataException("the snapshot does not begin with its term");
+        var term = new Term(new PayloadReader(frames.Current.Payload).Long());
+        using var arrived = new CancellationTokenSource();
+        var watching = AbortAfterAsync(term, channel, arrived.Token);
+        try
+        {
+            await oneAtATime.WaitAsync(channel.Aborted);
+            try
+            {
+                var received = await store.ReceiveAsync(PiecesAsync(from, frames), channel.Aborted);
+                // A complete snapshot is valid in every term.
+                await arrived.CancelAsync();
+                Check(received, new(from, self, term, received.Metadata));
+                Log.SnapshotReceived(logger, from.ToString(), received.Metadata.Index.Value);
+                StoreMetrics.SnapshotsReceived.Add(1, new KeyValuePair<string, object?>("From", from.ToString()));
+                await OfferAsync(received, from, term);
+            }
+            finally
+            {
+                oneAtATime.Release();
+            }
         }
         finally
         {
-            oneAtATime.Release();
+            await arrived.CancelAsync();
+            await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    /// <summary>Losing sight of the leader within the term is no reason: the transfer itself may delay
+    /// heartbeats.</summary>
+    async Task AbortAfterAsync(Term term, SnapshotChannel channel, CancellationToken arrived)
+    {
+        while (loop.Leadership is var current && current.Term <= term)
+            await current.WaitForEndAsync(Timeout.InfiniteTimeSpan, time, arrived);
+        channel.Abort($"term {term} of its sender has ended");
     }
 
     /// <summary>The snapshot that the core has accepted; called in the turn in which it was.</summary>
@@ -111,33 +143,15 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         received.Dispose();
     }
 
-    async IAsyncEnumerable<ReadOnlyMemory<byte>> PiecesAsync(
-        NodeId from,
-        PipeReader input,
-        StrongBox<Term> term,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
+    static async IAsyncEnumerable<ReadOnlyMemory<byte>> PiecesAsync(NodeId from, Frames frames)
     {
         var bytesReceived = PeerNetwork.BytesReceivedFrom(from);
-        using var silence = new CancellationTokenSource(SilenceMax, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, silence.Token);
-        await foreach (var (type, payload) in PeerFrames.EnumerateAsync(input, either.Token))
+        while (await frames.MoveNextAsync() && frames.Current is (not FrameType.SnapshotEnd and var type, var payload))
         {
             bytesReceived.Add(payload.Length + FrameBuffer.HeaderBytes + 1);
-            switch (type)
-            {
-                case FrameType.SnapshotBegin:
-                    term.Value = new(new PayloadReader(payload).Long());
-                    break;
-                case FrameType.SnapshotPiece:
-                    yield return payload;
-                    break;
-                case FrameType.SnapshotEnd:
-                    yield break;
-                default:
-                    throw new InvalidDataException($"unexpected frame {type}");
-            }
-            silence.CancelAfter(SilenceMax);
+            if (type != FrameType.SnapshotPiece)
+                throw new InvalidDataException($"unexpected frame {type}");
+            yield return payload;
         }
     }
 
@@ -145,14 +159,5 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
     {
         waiting?.Dispose();
         oneAtATime.Dispose();
-    }
-
-    static async Task ConfirmAsync(PipeWriter output, CancellationToken cancellationToken)
-    {
-        var frame = new FrameBuffer();
-        frame.BeginFrame(FrameType.SnapshotTaken);
-        frame.EndFrame();
-        output.Write(frame.Written);
-        await output.FlushAsync(cancellationToken);
     }
 }

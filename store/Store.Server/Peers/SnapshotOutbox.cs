@@ -1,16 +1,17 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Store.Raft;
+using Store.State;
 using Store.Storage;
 
 namespace Store.Server;
 
 /// <summary>Sends the whole state to members that the log no longer reaches back to: one at a time for each, on a
-/// connection of its own. A large state goes in rounds (<see cref="SnapshotSender"/>).</summary>
+/// connection of its own. A large state goes in rounds (<see cref="SnapshotSender"/>). A transfer ends with the
+/// <see cref="Leadership"/> in which it began, or when the receiver falls silent.</summary>
 /// <param name="lastRoundBytes">So much may be on its way while the log waits for the member.</param>
 sealed class SnapshotOutbox(
     PeerNetwork network,
@@ -20,9 +21,6 @@ sealed class SnapshotOutbox(
     ILogger logger
 )
 {
-    /// <summary>A member that takes nothing for so long will not take the rest.</summary>
-    static readonly TimeSpan StallMax = TimeSpan.FromSeconds(60);
-
     /// <summary>After so many bytes the sender keeps its pace, and lets go of log that nobody needs.</summary>
     const int StepBytes = 1 << 20;
 
@@ -104,111 +102,106 @@ sealed class SnapshotOutbox(
     async Task SendAsync(NodeId to, CancellationToken cancellationToken)
     {
         var started = Stopwatch.GetTimestamp();
+        var leadership = loop.Leadership;
         Log.SnapshotSending(logger, to.ToString(), loop.View.Applied.Value);
         await using var connection = await network.DialAsync(to, PeerChannel.Snapshot, cancellationToken);
-        using var frames = new Frames(connection, PeerNetwork.BytesSentTo(to), cancellationToken);
-        var sender = new SnapshotSender(lastRoundBytes);
-        var rounds = 1;
-        while (!await SendRoundAsync(to, sender, frames))
-            rounds++;
-        await frames.SendAsync(FrameType.SnapshotPiece, sender.End());
-        await frames.SendAsync(FrameType.SnapshotEnd, default);
-        await AwaitTakenAsync(connection, frames.Stalled);
-        var took = (long)Stopwatch.GetElapsedTime(started).TotalMilliseconds;
-        Log.SnapshotSent(logger, to.ToString(), IndexFor(to).Value, sender.SentBytes, rounds, took);
+        var input = PipeReader.Create(connection, new(leaveOpen: true));
+        await using var channel = new SnapshotChannel(
+            input,
+            connection,
+            PeerNetwork.BytesSentTo(to),
+            network.Time,
+            cancellationToken
+        );
+        await using var ending = leadership.Ended.Register(() => channel.Abort("the leader or the term changed"));
+        var taken = AwaitTakenAsync(channel);
+        try
+        {
+            var sender = new SnapshotSender(lastRoundBytes);
+            var rounds = await SendRoundsAsync(to, leadership.Term, sender, channel);
+            if (!await taken)
+                throw new IOException(channel.AbortReason ?? "the member is stopping");
+            var took = (long)Stopwatch.GetElapsedTime(started).TotalMilliseconds;
+            Log.SnapshotSent(logger, to.ToString(), IndexFor(to).Value, sender.SentBytes, rounds, took);
+        }
+        catch (OperationCanceledException e) when (channel.AbortReason is { } reason)
+        {
+            throw new IOException(reason, e);
+        }
+        finally
+        {
+            channel.Abort("the transfer has ended");
+            await taken;
+        }
     }
 
-    /// <returns>True: it was the last one.</returns>
-    async Task<bool> SendRoundAsync(NodeId to, SnapshotSender sender, Frames frames)
+    /// <returns>The number of rounds.</returns>
+    async Task<int> SendRoundsAsync(NodeId to, Term term, SnapshotSender sender, SnapshotChannel channel)
     {
-        using var snapshot = await CreateAsync(frames);
+        var begin = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(begin, term.Value);
+        await channel.SendAsync(FrameType.SnapshotBegin, begin);
+        var rounds = 1;
+        while (!await SendRoundAsync(to, term, sender, channel))
+            rounds++;
+        await channel.SendAsync(FrameType.SnapshotPiece, sender.End());
+        await channel.SendAsync(FrameType.SnapshotEnd, default);
+        return rounds;
+    }
+
+    /// <returns>True if it was the last round.</returns>
+    async Task<bool> SendRoundAsync(NodeId to, Term term, SnapshotSender sender, SnapshotChannel channel)
+    {
+        using var snapshot = await Task.Run(create, channel.Aborted);
+        // The loop publishes a new term only at the end of the turn, possibly after an apply in that term.
+        if (snapshot.Metadata.Term > term)
+            throw new IOException("the term changed");
         var isLast = sender.IsLastRound(snapshot);
         // A large last round races against the limit of the log.
         var hurries = isLast && !sender.IsSmallRound(snapshot);
         KeepLog(to, snapshot.Metadata.Index);
-        await frames.TellAsync(Term.Max(loop.Status.Term, snapshot.Metadata.Term));
         var pace = new SnapshotPace(Written, Environment.ProcessorCount, TimeProvider.System);
         var stepped = sender.SentBytes;
         foreach (var piece in sender.Round(snapshot))
         {
-            await frames.SendAsync(FrameType.SnapshotPiece, piece);
+            await channel.SendAsync(FrameType.SnapshotPiece, piece);
+            // A fast receiver never makes the sender wait. Requests that arrived meanwhile get the thread first.
+            await Task.Yield();
             if (hurries || sender.SentBytes - stepped < StepBytes)
                 continue;
-            await Task.Delay(pace.WaitAfter(sender.SentBytes - stepped), frames.Stalled);
+            await Task.Delay(pace.WaitAfter(sender.SentBytes - stepped), channel.Aborted);
             stepped = sender.SentBytes;
             if (!isLast)
                 KeepLog(to, loop.View.Applied);
         }
-        if (!isLast && await loop.AskAsync(static replica => replica.IsLeader && !replica.IsStateInDoubt))
+        if (!isLast && await loop.AskAsync(MayContinue).WaitAsync(channel.Aborted))
             return false;
         KeepLog(to, snapshot.Metadata.Index);
         return true;
-    }
 
-    /// <summary>On a slow disk that takes long. The receiver hears meanwhile that the sender is still there.</summary>
-    async Task<OutgoingSnapshot> CreateAsync(Frames frames)
-    {
-        var creating = Task.Run(create, CancellationToken.None);
-        try
-        {
-            while (await Task.WhenAny(creating, Task.Delay(StallMax / 6, frames.Stalled)) != creating)
-                await frames.TellAsync(loop.Status.Term);
-        }
-        catch
-        {
-            (await creating).Dispose();
-            throw;
-        }
-        return await creating;
+        static bool MayContinue(Replica replica) => replica.IsLeader && !replica.IsStateInDoubt;
     }
 
     (ulong Entries, long Bytes) Written() => (loop.View.Applied.Value, loop.View.TotalPutBytes);
 
-    static async Task AwaitTakenAsync(Stream connection, CancellationToken cancellationToken)
+    /// <summary>Listens to the receiver during the whole transfer, and aborts it if the connection fails.</summary>
+    /// <returns>True once the receiver has confirmed the snapshot.</returns>
+    static async Task<bool> AwaitTakenAsync(SnapshotChannel channel)
     {
-        await foreach (
-            var (type, _) in PeerFrames.EnumerateAsync(
-                PipeReader.Create(connection, new(leaveOpen: true)),
-                cancellationToken
-            )
-        )
+        try
         {
-            if (type == FrameType.SnapshotTaken)
-                return;
+            await foreach (var (type, _) in channel.ReceiveAsync(channel.Aborted))
+            {
+                if (type == FrameType.SnapshotTaken)
+                    return true;
+            }
+            channel.Abort("the member closed the connection before it had taken the snapshot");
         }
-        throw new IOException("the member closed the connection before it had taken the snapshot");
-    }
-
-    /// <summary>One frame at a time into the connection.</summary>
-    sealed class Frames(Stream connection, Tally bytesSent, CancellationToken stopping) : IDisposable
-    {
-        readonly CancellationTokenSource stalled = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        readonly FrameBuffer frame = new();
-
-        /// <summary>Ends when the last frame was sent too long ago.</summary>
-        public CancellationToken Stalled => stalled.Token;
-
-        public Task TellAsync(Term term)
+        catch (Exception e)
+            when (e is IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
         {
-            var payload = new byte[sizeof(ulong)];
-            BinaryPrimitives.WriteUInt64LittleEndian(payload, term.Value);
-            return SendAsync(FrameType.SnapshotBegin, payload);
+            channel.Abort(e.Message);
         }
-
-        public async Task SendAsync(FrameType type, ReadOnlyMemory<byte> payload)
-        {
-            Stalled.ThrowIfCancellationRequested();
-            frame.Clear();
-            frame.BeginFrame(type);
-            frame.Write(payload.Span);
-            frame.EndFrame();
-            stalled.CancelAfter(StallMax);
-            await connection.WriteAsync(frame.WrittenMemory, Stalled);
-            bytesSent.Add(frame.Count);
-            // A fast receiver never makes the sender wait. Requests that have come meanwhile get the thread first.
-            await Task.Yield();
-        }
-
-        public void Dispose() => stalled.Dispose();
+        return false;
     }
 }

@@ -4,6 +4,8 @@ namespace Store.Server;
 /// <param name="RequestTimeout">The longest a question to another member may take.</param>
 sealed record LoopOptions(TimeSpan TickInterval, TimeSpan RequestTimeout, int RequestBytesMax)
 {
+    public TimeSpan ElectionTimeout { get; init; } = 10 * TickInterval;
+
     public int QueuedRequestsMax { get; init; } = 10_000;
 
     public long QueuedBytesMax { get; init; } = 64 << 20;

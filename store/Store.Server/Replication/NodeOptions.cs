@@ -46,6 +46,7 @@ static class NodeOptions
     public static LoopOptions Loop(ServerOptions options) =>
         new(TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs), options.RequestTimeout, options.RequestBytesMax)
         {
+            ElectionTimeout = TimeSpan.FromMilliseconds(options.ElectionTimeoutMs),
             SlowApply = options.Warnings.Apply,
         };
 

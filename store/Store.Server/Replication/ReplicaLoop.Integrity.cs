@@ -28,8 +28,11 @@ public sealed partial class ReplicaLoop
     /// hash tells whether members have applied the same; this finds what changed on a disk afterwards, behind the back
     /// of every checksum. A state that cannot be read has diverged, too.
     /// </summary>
-    /// <returns>Whether it was done: only a leader does it.</returns>
-    internal async Task<bool> CompareContentAsync(CancellationToken cancellationToken)
+    /// <returns>False if this member is not the leader, or loses its leadership meanwhile.</returns>
+    internal Task<bool> CompareContentAsync(CancellationToken cancellationToken) =>
+        DuringAsync(leadership, CompareContentAsLeaderAsync, cancellationToken);
+
+    async Task<bool> CompareContentAsLeaderAsync(CancellationToken cancellationToken)
     {
         var (now, published) = (Status, View);
         if (now.Role != RaftRole.Leader)
@@ -77,9 +80,14 @@ public sealed partial class ReplicaLoop
 
     /// <summary>Has the leader, wherever it is, compare what all members hold.</summary>
     /// <returns>Whether that was done.</returns>
-    internal async Task<bool> CompareContentAtLeaderAsync(CancellationToken cancellationToken)
+    internal Task<bool> CompareContentAtLeaderAsync(CancellationToken cancellationToken)
     {
-        var leader = Status.Leader;
+        var current = leadership;
+        return DuringAsync(current, ended => CompareContentAtAsync(current.Leader, ended), cancellationToken);
+    }
+
+    async Task<bool> CompareContentAtAsync(NodeId leader, CancellationToken cancellationToken)
+    {
         if (leader == Status.Id)
             return await CompareContentAsync(cancellationToken);
         if (leader.IsNone)

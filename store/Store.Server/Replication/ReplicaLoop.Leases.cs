@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
-using Store.Raft;
 using Store.State;
 
 namespace Store.Server;
@@ -12,52 +11,25 @@ namespace Store.Server;
 /// </content>
 public sealed partial class ReplicaLoop
 {
-    static readonly TimeSpan LeaderRetryPause = TimeSpan.FromMilliseconds(50);
-
     /// <summary>Renewals by the read round that they wait for.</summary>
     readonly Dictionary<ulong, List<(LeaseId Id, TaskCompletionSource<LeaseRenewal> Answer)>> renewing = [];
 
     /// <summary>See <see cref="LeaseRenewal.IsPending"/>.</summary>
     List<(LeaseId Id, TaskCompletionSource<LeaseRenewal> Answer)> pendingRenewals = [];
 
-    /// <summary>Extends the lease at the leader, wherever it is.</summary>
-    public async Task<LeaseRenewal> RenewLeaseAsync(LeaseId id, CancellationToken cancellationToken)
-    {
-        var started = time.GetTimestamp();
-        while (true)
-        {
-            var renewal =
-                Status.Role == RaftRole.Leader
-                    ? await RenewHereAsync(id)
-                    : await RenewAtLeaderAsync(id, cancellationToken);
-            if (IsFinal(renewal.Error))
-                return renewal;
-            if (time.GetElapsedTime(started) > options.RequestTimeout)
-                return new(StoreError.Timeout, 0);
-            await Task.Delay(LeaderRetryPause, time, cancellationToken);
-        }
-    }
+    /// <summary>Extends the lease at the leader. Retried if the leader changes.</summary>
+    public async Task<LeaseRenewal> RenewLeaseAsync(LeaseId id, CancellationToken cancellationToken) =>
+        await RetryAtLeaderAsync(current => TryRenewAsync(current, id), cancellationToken)
+        ?? new(StoreError.Timeout, 0);
 
-    /// <summary>Asks the leader, wherever it is. Which keys hang on the lease every member knows.</summary>
-    public async Task<LeaseRemaining> LeaseTimeToLiveAsync(LeaseId id, CancellationToken cancellationToken)
-    {
-        var started = time.GetTimestamp();
-        while (true)
-        {
-            var remaining =
-                Status.Role == RaftRole.Leader
-                    ? await TimeToLiveHereAsync(id)
-                    : await TimeToLiveAtLeaderAsync(id, cancellationToken);
-            if (IsFinal(remaining.Error))
-                return remaining;
-            if (time.GetElapsedTime(started) > options.RequestTimeout)
-                return new(StoreError.Timeout, 0, 0);
-            await Task.Delay(LeaderRetryPause, time, cancellationToken);
-        }
-    }
+    /// <summary>Queries the leader for the remaining time. Retried if the leader changes.</summary>
+    public async Task<LeaseRemaining> LeaseTimeToLiveAsync(LeaseId id, CancellationToken cancellationToken) =>
+        await RetryAtLeaderAsync(current => TryTimeToLiveAsync(current, id), cancellationToken)
+        ?? new(StoreError.Timeout, 0, 0);
 
-    /// <summary>False: somebody else leads, or will soon; worth another try.</summary>
-    static bool IsFinal(StoreError error) => error is StoreError.None or StoreError.LeaseNotFound or StoreError.Stopped;
+    /// <summary>False if another attempt may succeed. A leader that is stopping will have a successor.</summary>
+    bool IsFinal(StoreError error) =>
+        error is StoreError.None or StoreError.LeaseNotFound || (error == StoreError.Stopped && stopping);
 
     internal Task<LeaseRenewal> RenewHereAsync(LeaseId id)
     {
@@ -72,41 +44,41 @@ public sealed partial class ReplicaLoop
         return confirmed == StoreError.None ? await AskAsync(replica => replica.TimeToLive(id)) : new(confirmed, 0, 0);
     }
 
-    async Task<LeaseRenewal> RenewAtLeaderAsync(LeaseId id, CancellationToken cancellationToken)
+    async Task<LeaseRenewal?> TryRenewAsync(Leadership current, LeaseId id)
     {
-        var answer = await AskLeaderAsync(
-            question =>
-            {
-                question.WriteByte((byte)PeerQuestion.RenewLease);
-                question.WriteLong((ulong)id.Value);
-            },
-            cancellationToken
-        );
-        return answer is { } reader ? new(reader.Name<StoreError>(), (long)reader.Long()) : new(StoreError.NoLeader, 0);
+        LeaseRenewal renewal;
+        if (current.Leader == Status.Id)
+            renewal = await RenewHereAsync(id).WaitAsync(current.Ended);
+        else if (await AskAboutLeaseAsync(current, PeerQuestion.RenewLease, id) is { } reader)
+            renewal = new(reader.Name<StoreError>(), (long)reader.Long());
+        else
+            return null;
+        return IsFinal(renewal.Error) ? renewal : null;
     }
 
-    async Task<LeaseRemaining> TimeToLiveAtLeaderAsync(LeaseId id, CancellationToken cancellationToken)
+    async Task<LeaseRemaining?> TryTimeToLiveAsync(Leadership current, LeaseId id)
     {
-        var answer = await AskLeaderAsync(
-            question =>
-            {
-                question.WriteByte((byte)PeerQuestion.LeaseTimeToLive);
-                question.WriteLong((ulong)id.Value);
-            },
-            cancellationToken
-        );
-        return answer is { } reader
-            ? new(reader.Name<StoreError>(), (long)reader.Long(), (long)reader.Long())
-            : new(StoreError.NoLeader, 0, 0);
+        LeaseRemaining remaining;
+        if (current.Leader == Status.Id)
+            remaining = await TimeToLiveHereAsync(id).WaitAsync(current.Ended);
+        else if (await AskAboutLeaseAsync(current, PeerQuestion.LeaseTimeToLive, id) is { } reader)
+            remaining = new(reader.Name<StoreError>(), (long)reader.Long(), (long)reader.Long());
+        else
+            return null;
+        return IsFinal(remaining.Error) ? remaining : null;
     }
 
-    Task<PayloadReader?> AskLeaderAsync(Action<FrameBuffer> question, CancellationToken cancellationToken)
-    {
-        var leader = Status.Leader;
-        if (leader.IsNone || leader == Status.Id)
-            return Task.FromResult<PayloadReader?>(null);
-        return network.AskAsync(leader, question, options.RequestTimeout, cancellationToken);
-    }
+    Task<PayloadReader?> AskAboutLeaseAsync(Leadership current, PeerQuestion kind, LeaseId id) =>
+        network.AskAsync(
+            current.Leader,
+            question =>
+            {
+                question.WriteByte((byte)kind);
+                question.WriteLong((ulong)id.Value);
+            },
+            options.RequestTimeout,
+            current.Ended
+        );
 
     /// <summary>On every member, and those that have run out, too, as in etcd.</summary>
     static void CountLeases(IReadOnlyList<IMessage> answers)

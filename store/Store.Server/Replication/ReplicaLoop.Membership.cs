@@ -41,26 +41,48 @@ public sealed partial class ReplicaLoop
     /// <summary>The leader's answer, given here only once the change is applied here too: the caller reads the members
     /// from <see cref="View"/>.</summary>
     async Task<Reply> ChangeAtLeaderAsync(
+        Leadership current,
         ConfigChangeKind kind,
         MemberChange change,
         CancellationToken cancellationToken
     )
     {
         var encoded = change.ToByteArray();
-        var answer = await AskLeaderAsync(
+        var asking = network.AskAsync(
+            current.Leader,
             question =>
             {
                 question.WriteByte((byte)PeerQuestion.ChangeMembership);
                 question.WriteByte((byte)kind);
                 question.WriteBytes(encoded);
             },
+            options.RequestTimeout,
             cancellationToken
         );
-        if (answer is not { } reader)
-            return new(change.RequestId, Status.Leader.IsNone ? StoreError.NoLeader : StoreError.Timeout, null);
+        if (await UntilLeaderIsGoneAsync(asking, current) is not { } reader)
+        {
+            var hasChanged = current.Ended.IsCancellationRequested;
+            return new(change.RequestId, hasChanged ? StoreError.TimeoutDueToLeaderFail : StoreError.Timeout, null);
+        }
         var error = reader.Name<StoreError>();
         if (error == StoreError.None)
             error = await ReadIndexAsync(cancellationToken);
         return new(change.RequestId, error, null);
+    }
+
+    /// <summary>A membership change is not idempotent, and only the old leader knows its outcome. After a planned
+    /// transfer that member still responds, so it is given one election timeout.</summary>
+    /// <returns>Null without a response.</returns>
+    async Task<PayloadReader?> UntilLeaderIsGoneAsync(Task<PayloadReader?> asking, Leadership current)
+    {
+        await ((Task)asking.WaitAsync(current.Ended)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            return await asking.WaitAsync(options.ElectionTimeout, time);
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
     }
 }

@@ -35,6 +35,8 @@ public sealed partial class ReplicaLoop : IDisposable
     readonly RaftLogLines news;
     readonly LatenessLogLines lateness;
     readonly SignsOfLife signs;
+    readonly ThreadCpuClock cpu = new();
+    readonly LoopWatchdog watchdog;
     readonly Thread thread;
     readonly Dictionary<ulong, Proposal> answers = [];
     readonly Dictionary<ulong, TaskCompletionSource<StoreError>> reads = [];
@@ -75,7 +77,9 @@ public sealed partial class ReplicaLoop : IDisposable
         view = replica.State.View;
         status = replica.Status;
         lastRequestId = FirstRequestId(status.Id, time.GetUtcNow());
-        signs = new(time, options.TickInterval, () => status, network.Send);
+        leadership = new(status.Term, status.Leader);
+        watchdog = new(time, options.TickInterval, cpu.Read);
+        signs = new(time, options.TickInterval, () => status, SendUnlessBlocked);
         Standstill = new(time, options.TickInterval);
         thread = new(Run) { Name = "replica", IsBackground = true };
     }
@@ -89,6 +93,12 @@ public sealed partial class ReplicaLoop : IDisposable
 
     /// <summary>When nothing of this process ran.</summary>
     internal Standstill Standstill { get; }
+
+    /// <summary>How long the loop has been blocked. Zero, or one tick, while it is idle or working.</summary>
+    internal TimeSpan Stalled => watchdog.Stalled;
+
+    /// <summary>The loop has been blocked for so long that every request has timed out.</summary>
+    internal bool IsStuck => Stalled >= options.RequestTimeout;
 
     /// <summary>How consensus stands, refreshed after each turn.</summary>
     public RaftStatus Status => status;
@@ -186,13 +196,16 @@ public sealed partial class ReplicaLoop : IDisposable
         var started = time.GetTimestamp();
         while (true)
         {
+            var current = leadership;
             var answer = await ChangeHereAsync(kind, change, cancellationToken);
-            if (answer.Error == StoreError.NotLeader)
-                answer = await ChangeAtLeaderAsync(kind, change, cancellationToken);
-            // Nothing was proposed: the leader has changed, perhaps because it is the one to be removed.
-            if (answer.Error != StoreError.NotLeader || time.GetElapsedTime(started) > options.RequestTimeout)
+            if (answer.Error == StoreError.NotLeader && !current.Leader.IsNone && current.Leader != Status.Id)
+                answer = await ChangeAtLeaderAsync(current, kind, change, cancellationToken);
+            // Both errors guarantee that the change was not made, and never will be.
+            var mayRetry =
+                answer.Error == StoreError.NotLeader || (answer.Error == StoreError.NoLeader && ExpectsLeader);
+            if (!mayRetry || time.GetElapsedTime(started) > options.RequestTimeout)
                 return answer;
-            await Task.Delay(LeaderRetryPause, time, cancellationToken);
+            await current.WaitForEndAsync(LeaderRetryPause, time, cancellationToken);
         }
     }
 
@@ -254,6 +267,7 @@ public sealed partial class ReplicaLoop : IDisposable
         if (thread.IsAlive && Environment.CurrentManagedThreadId != thread.ManagedThreadId)
             thread.Join();
         signs.Dispose();
+        watchdog.Dispose();
         Standstill.Dispose();
         FailWaiting();
     }
@@ -262,8 +276,12 @@ public sealed partial class ReplicaLoop : IDisposable
     {
         try
         {
+            cpu.Attach();
             while (!stopping)
+            {
                 Turn();
+                watchdog.TurnEnded();
+            }
         }
         catch (Exception e)
         {
@@ -286,7 +304,9 @@ public sealed partial class ReplicaLoop : IDisposable
             Carry();
         while (replica.HasEffects && time.GetElapsedTime(began) < TurnMax)
             Carry();
-        status = replica.Status;
+        var now = replica.Status;
+        FollowLeadership(now);
+        status = now;
         news.Tell(status, diskHangs);
         if (status.Leader != knownLeader)
             TellLeadership();
@@ -301,6 +321,14 @@ public sealed partial class ReplicaLoop : IDisposable
         var effects = replica.TakeEffects();
         signs.End();
         Carry(effects, started, effects.Published is { } published ? Measure(published, started) : 0);
+    }
+
+    /// <summary>A leader that is blocked, not just busy, falls silent so that the others can replace it. A short write
+    /// stall of the engine is tolerated.</summary>
+    void SendUnlessBlocked(IReadOnlyList<Message> signsOfLife)
+    {
+        if (Stalled < 2 * options.ElectionTimeout)
+            network.Send(signsOfLife);
     }
 
     void Feed(LoopInbox.Batch batch)

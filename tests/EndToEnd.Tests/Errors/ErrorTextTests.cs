@@ -374,7 +374,7 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
         await HearAsync("Unavailable: etcdserver: request timed out", () => refused == first ? second : first);
         followers[1].Resume();
 
-        // On a slow machine the put may give up before its member misses the leader. Then it is tried again.
+        // On a slow machine the request may time out before its member misses the leader. It is then retried.
         await HearInTimeAsync(
             "Unavailable: etcdserver: request timed out, possibly due to previous leader failure",
             async () =>
@@ -385,8 +385,8 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
                 leader.Pause();
                 try
                 {
-                    // What the leader has not taken in before it stood still nobody will.
-                    await beside.CallAsync(Put("b"), null);
+                    // Unlike a put, a membership change is not proposed again under the next leader.
+                    await beside.CallAsync(new MemberRemoveRequest { ID = 1 }, null);
                 }
                 finally
                 {

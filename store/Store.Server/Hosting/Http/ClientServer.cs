@@ -209,7 +209,7 @@ sealed class ClientServer : IAsyncDisposable
         services.AddSingleton(WatchFeed.Of(member.Loop));
         services.AddSingleton(
             new LeaderLoss(
-                () => member.Loop.HasLeader,
+                () => member.Loop.ExpectsLeader,
                 TimeSpan.FromMilliseconds(options.ElectionTimeoutMs),
                 TimeProvider.System
             )

@@ -99,7 +99,7 @@ sealed class HealthChecks
 
     string? LeaderProblem(bool serializable)
     {
-        if (serializable || loop.HasLeader)
+        if (serializable || loop.ExpectsLeader)
             return null;
         if (failures.MaySay(out var unsaid))
             Log.HealthWithoutLeader(logger, unsaid);
@@ -166,8 +166,11 @@ sealed class HealthChecks
             body
         );
 
+    /// <summary>In etcd this check is what detects a deadlock, so a stuck replica loop is reported here too.</summary>
     string? SerializableProblem()
     {
+        if (loop.IsStuck)
+            return $"the replica loop has made no progress for {loop.Stalled.TotalSeconds:F0}s";
         try
         {
             var result = loop.View.Range(

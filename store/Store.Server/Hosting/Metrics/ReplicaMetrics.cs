@@ -14,6 +14,11 @@ static class ReplicaMetrics
         Gauge("etcd_server_is_leader", "Whether or not this member is a leader. 1 if is, 0 otherwise.", () =>
             loop.IsLeader ? 1 : 0
         );
+        Gauge(
+            "storecluster_replica_loop_stalled_seconds",
+            "Whole seconds for which the consensus and apply thread has been blocked. 0 while it is idle or working.",
+            () => (long)loop.Stalled.TotalSeconds
+        );
         Gauge("etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise.", () =>
             loop.IsLearner ? 1 : 0
         );

@@ -363,7 +363,7 @@ sealed class UnaryEndpoint(
         {
             if (!ClientApiVersion.Admit(http.Request.Headers, isStream: false))
                 return StatusMapping.ToStatus(State.StoreError.InvalidClientApiVersion);
-            if (http.Request.Headers["hasleader"] == "true" && !loop.HasLeader)
+            if (http.Request.Headers["hasleader"] == "true" && !loop.ExpectsLeader)
                 return StatusMapping.ToStatus(State.StoreError.NoLeader);
             call = method.CallAsync(message, new(http, default, request));
             return null;

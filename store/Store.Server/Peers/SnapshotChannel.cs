@@ -1,0 +1,117 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+
+namespace Store.Server;
+
+/// <summary>
+/// One end of a snapshot connection. Both ends send pings, also while they create or verify a checkpoint. So a peer
+/// that is stopped or unreachable is detected within <see cref="PeerLink.SilenceMax"/>, and a busy one is waited for.
+/// </summary>
+sealed class SnapshotChannel : IAsyncDisposable
+{
+    /// <summary>A peer that pings but accepts no data for this long has a hung disk.</summary>
+    static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(60);
+
+    readonly PipeReader input;
+    readonly Stream output;
+    readonly Tally bytesSent;
+    readonly TimeProvider time;
+    readonly CancellationTokenSource aborted;
+    readonly SemaphoreSlim writing = new(1, 1);
+    readonly FrameBuffer frame = new();
+    readonly ITimer writeTimer;
+    readonly ITimer silenceTimer;
+    readonly Task pinging;
+    string? abortReason;
+
+    public SnapshotChannel(
+        PipeReader input,
+        Stream output,
+        Tally bytesSent,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
+    {
+        (this.input, this.output, this.bytesSent, this.time) = (input, output, bytesSent, time);
+        aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        writeTimer = AbortTimer($"the peer accepted no data for {WriteTimeout.TotalSeconds} s");
+        silenceTimer = AbortTimer($"the peer was silent for {PeerLink.SilenceMax.TotalSeconds} s");
+        pinging = PingAsync();
+    }
+
+    /// <summary>Canceled when the transfer is abandoned.</summary>
+    public CancellationToken Aborted => aborted.Token;
+
+    /// <summary>The first reason given to <see cref="Abort"/>, or null.</summary>
+    public string? AbortReason => Volatile.Read(ref abortReason);
+
+    /// <summary>Cancels all pending and future operations. Must not be called after disposal.</summary>
+    public void Abort(string reason)
+    {
+        Interlocked.CompareExchange(ref abortReason, reason, null);
+        _ = aborted.CancelAsync();
+    }
+
+    public async Task SendAsync(FrameType type, ReadOnlyMemory<byte> payload)
+    {
+        await writing.WaitAsync(Aborted);
+        try
+        {
+            frame.Clear();
+            frame.BeginFrame(type);
+            frame.Write(payload.Span);
+            frame.EndFrame();
+            Arm(writeTimer, WriteTimeout);
+            await output.WriteAsync(frame.WrittenMemory, Aborted);
+            Arm(writeTimer, Timeout.InfiniteTimeSpan);
+            bytesSent.Add(frame.Count);
+        }
+        finally
+        {
+            writing.Release();
+        }
+    }
+
+    /// <summary>The peer's frames, except pings. Time that the caller spends on a frame does not count as
+    /// silence.</summary>
+    public async IAsyncEnumerable<(FrameType Type, ReadOnlyMemory<byte> Payload)> ReceiveAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        Arm(silenceTimer, PeerLink.SilenceMax);
+        await foreach (var received in PeerFrames.EnumerateAsync(input, cancellationToken))
+        {
+            Arm(silenceTimer, Timeout.InfiniteTimeSpan);
+            // The reader returns buffered data without checking the token.
+            cancellationToken.ThrowIfCancellationRequested();
+            if (received.Type != FrameType.Ping)
+                yield return received;
+            Arm(silenceTimer, PeerLink.SilenceMax);
+        }
+    }
+
+    async Task PingAsync()
+    {
+        using var timer = new PeriodicTimer(PeerLink.PingInterval, time);
+        while (await timer.WaitForNextTickAsync(Aborted))
+            await SendAsync(FrameType.Ping, default);
+    }
+
+    ITimer AbortTimer(string reason) =>
+        time.CreateTimer(_ => Abort(reason), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+
+    static void Arm(ITimer timer, TimeSpan due) => timer.Change(due, Timeout.InfiniteTimeSpan);
+
+    /// <summary>Leaves the connection open.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await aborted.CancelAsync();
+        // A ping fails only on a broken connection, which the transfer reports.
+        await pinging.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await writeTimer.DisposeAsync();
+        await silenceTimer.DisposeAsync();
+        aborted.Dispose();
+        writing.Dispose();
+    }
+}

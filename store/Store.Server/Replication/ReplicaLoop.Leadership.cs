@@ -1,0 +1,77 @@
+using Store.Raft;
+
+namespace Store.Server;
+
+/// <content>Requests that only the leader can serve, and what a leader change does to them.</content>
+public sealed partial class ReplicaLoop
+{
+    static readonly TimeSpan LeaderRetryPause = TimeSpan.FromMilliseconds(50);
+
+    volatile Leadership leadership;
+
+    internal Leadership Leadership => leadership;
+
+    /// <summary>There is a leader, or its successor has been in election for less than an election timeout. Requests
+    /// that require a leader wait then, so that a planned transfer does not fail them.</summary>
+    internal bool ExpectsLeader
+    {
+        get
+        {
+            var current = leadership;
+            return !current.Leader.IsNone
+                || (current.ElectionSince is { } since && time.GetElapsedTime(since) < options.ElectionTimeout);
+        }
+    }
+
+    void FollowLeadership(RaftStatus now)
+    {
+        var previous = leadership;
+        if (now.Term == previous.Term && now.Leader == previous.Leader)
+            return;
+        leadership = previous.Next(now, time.GetTimestamp());
+        previous.End();
+    }
+
+    /// <summary>Runs an idempotent request at the leader, and again at each new leader until it has a result.</summary>
+    /// <param name="attempt">Given a period with a leader. Returns null to be retried.</param>
+    /// <returns>Null if the request timeout elapses first.</returns>
+    async Task<T?> RetryAtLeaderAsync<T>(Func<Leadership, Task<T?>> attempt, CancellationToken cancellationToken)
+        where T : struct
+    {
+        var started = time.GetTimestamp();
+        do
+        {
+            var current = leadership;
+            try
+            {
+                if (!current.Leader.IsNone && await attempt(current).WaitAsync(cancellationToken) is { } result)
+                    return result;
+            }
+            catch (OperationCanceledException) when (current.Ended.IsCancellationRequested)
+            {
+                // The next leader gets the request.
+            }
+            await current.WaitForEndAsync(LeaderRetryPause, time, cancellationToken);
+        } while (time.GetElapsedTime(started) <= options.RequestTimeout);
+        return null;
+    }
+
+    /// <summary>Runs work that is pointless once the leadership has ended.</summary>
+    /// <returns>False if the leadership ended first.</returns>
+    static async Task<bool> DuringAsync(
+        Leadership current,
+        Func<CancellationToken, Task<bool>> work,
+        CancellationToken cancellationToken
+    )
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(current.Ended, cancellationToken);
+        try
+        {
+            return await work(either.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+}
