@@ -31,6 +31,7 @@ public sealed class SeedTests
         Assert.True(reports.Sum(report => report.Crashes) > 20);
         Assert.True(reports.Sum(report => report.Elections) > 40);
         Assert.True(reports.Sum(report => report.Snapshots) > 5);
+        Assert.True(reports.Sum(report => report.MultiRoundSnapshots) > 5);
         Assert.True(reports.Sum(report => report.OvertakenReads) > 5);
         Assert.True(reports.Sum(report => report.Acknowledged) > 500);
         Assert.True(reports.Sum(report => report.Events) > 500);

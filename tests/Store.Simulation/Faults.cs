@@ -21,7 +21,7 @@ sealed class Faults(World world)
 
     public void Start()
     {
-        if (!world.Nemesis.IsAlone)
+        if (!world.Nemesis.IsAlone && !world.Scenarios.IsActive)
             Plan();
     }
 
@@ -64,6 +64,9 @@ sealed class Faults(World world)
                 victim.Pause(busy: world.Random.Next(2) == 0);
                 After(5_000_000, victim.Resume);
                 break;
+            case Fault.Transfer:
+                world.UpMembers.FirstOrDefault(member => member.Replica.IsLeader)?.TransferLeadership();
+                break;
             case Fault.Membership when !rotten:
                 ChangeMembership();
                 break;
@@ -94,6 +97,34 @@ sealed class Faults(World world)
     bool IsLeaving(SimMember member) =>
         removed.Contains(member.Id)
         && !world.Members.All(other => other.IsGone || (other.IsUp && other.Cluster.Removed.Contains(member.Id)));
+
+    /// <summary>Aims a fault at every fourth pause between two rounds of a snapshot.</summary>
+    public void BetweenRounds(SimTransfer transfer)
+    {
+        if (stopped || !world.Options.Faults.HasFlag(Fault.Transfer) || world.Random.Next(4) != 0)
+            return;
+        var victim = world.Random.Next(2) == 0 ? transfer.Sender : transfer.Receiver;
+        switch (world.Random.Next(5))
+        {
+            case 0:
+                Crash(victim);
+                break;
+            case 1:
+                victim.Pause(busy: false);
+                After(8_000_000, victim.Resume);
+                break;
+            case 2:
+                transfer.BlackHole();
+                break;
+            case 3:
+                transfer.Cut();
+                break;
+            default:
+                if (transfer.Sender.IsUp)
+                    transfer.Sender.TransferLeadership();
+                break;
+        }
+    }
 
     void Crash(SimMember member)
     {

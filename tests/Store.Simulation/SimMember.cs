@@ -33,6 +33,9 @@ sealed class SimMember(World world, NodeId id)
 
     public WatchHub? Hub { get; private set; }
 
+    /// <summary>The one snapshot that this member is receiving.</summary>
+    public SimTransfer? Incoming { get; set; }
+
     public bool IsUp => replica is not null;
 
     public bool IsPaused => paused;
@@ -66,6 +69,7 @@ sealed class SimMember(World world, NodeId id)
         (replica, Hub, paused, installing) = (null, null, false, false);
         incarnation++;
         whilePaused.Clear();
+        Incoming = null;
         received.Clear();
         takingSnapshots.Clear();
         madeSnapshots.Clear();
@@ -87,7 +91,17 @@ sealed class SimMember(World world, NodeId id)
             Do(action);
     }
 
-    public void Receive(Message message) => Do(() => Replica.Receive(message));
+    public void Receive(Message message) =>
+        Do(() =>
+            Replica.Receive(
+                world.Options.Bug == Bug.ProposeInLaterTerm && message is Message.Propose
+                    ? message with
+                    {
+                        Term = Replica.Status.Term,
+                    }
+                    : message
+            )
+        );
 
     public void ReceiveSnapshot(Message.InstallSnapshot message, MemoryEngine content) =>
         Do(() =>
@@ -243,11 +257,11 @@ sealed class SimMember(World world, NodeId id)
                 Replica.ReportSnapshotMade(to, made);
             return;
         }
-        Later(world.Random.Next(1_000, 50_000), () => SendRound(to));
+        new SimTransfer(world, this, world.Member(to)!).Start();
     }
 
-    /// <summary>A large state goes in rounds. During all but the last the log is let go.</summary>
-    void SendRound(NodeId to)
+    /// <summary>Begins a round of a snapshot. The log is kept from here on, and released up to here.</summary>
+    public Message.InstallSnapshot Checkpoint(NodeId to)
     {
         var state = Replica.State;
         var index = world.Options.Bug == Bug.SnapshotTooOld ? state.Applied + 1 : state.Applied;
@@ -257,23 +271,29 @@ sealed class SimMember(World world, NodeId id)
             Replica.Status.Term,
             new(index, state.AppliedTerm, state.Config)
         );
-        var content = Replica.IsLeader && world.Random.Next(3) == 0 ? null : Disk.Engine.Fork();
         madeSnapshots[to] = index;
         Do(() => Replica.ReportSnapshotMade(to, index));
-        if (content is null)
+        return message;
+    }
+
+    /// <param name="message">Of the latest round; null if none was begun.</param>
+    public void EndSnapshot(NodeId to, Message.InstallSnapshot? message, bool delivered) =>
+        Do(() =>
         {
-            Later(world.Random.Next(1_000, 200_000), () => SendRound(to));
-            return;
-        }
-        world.SnapshotsSent++;
-        world.Network.SendSnapshot(message, content, delivered => Do(() =>
-            {
-                takingSnapshots.Remove(to, out var wasHeard);
-                madeSnapshots.Remove(to);
-                Replica.ReportSnapshot(to, index, delivered);
-                if (delivered && wasHeard && Replica.Status.Term == message.Term)
-                    CheckKept(to);
-            }));
+            takingSnapshots.Remove(to, out var wasHeard);
+            madeSnapshots.Remove(to);
+            Replica.ReportSnapshot(to, message?.Snapshot.Index ?? LogIndex.Zero, delivered);
+            if (delivered && wasHeard && Replica.Status.Term == message!.Term)
+                CheckKept(to);
+        });
+
+    /// <summary>Requests a transfer to a random voter.</summary>
+    public void TransferLeadership()
+    {
+        var (request, voters) = (world.History.NewRequestId(), Replica.Status.Config.Voters);
+        world.Scenarios.TransferRequests.Add(request);
+        if (!voters.IsEmpty && voters[world.Random.Next(voters.Count)] is var target)
+            Do(() => Replica.TransferLeadership(request, target));
     }
 
     /// <summary>Whoever has taken a snapshot finds in the log what was written since; else he would need another, and
@@ -321,7 +341,10 @@ sealed class SimMember(World world, NodeId id)
     {
         var status = Replica.Status;
         if (world.Leaders.SawNew(status))
+        {
             world.Nemesis.Elected(id);
+            world.Scenarios.Elected();
+        }
         while (checkedApplied < status.Applied)
         {
             checkedApplied = checkedApplied.Next;

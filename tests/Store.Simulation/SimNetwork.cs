@@ -1,5 +1,4 @@
 using Store.Raft;
-using Store.State;
 
 namespace Store.Simulation;
 
@@ -7,8 +6,6 @@ namespace Store.Simulation;
 /// allow.</summary>
 sealed class SimNetwork(World world)
 {
-    const int SlowestSnapshot = 2_000_000;
-
     readonly HashSet<(NodeId From, NodeId To)> cut = [];
     double loss;
     double duplication;
@@ -62,6 +59,8 @@ sealed class SimNetwork(World world)
     {
         if (message is Message.HashQuestion && world.Options.Bug == Bug.NeverCompare)
             return;
+        if (world.Scenarios.Drops(message))
+            return;
         message = Spoil(message);
         world.Nemesis.Sent(message);
         // A connection never says a thing twice; what the core repeats, it may receive twice. Requests are said once.
@@ -77,24 +76,7 @@ sealed class SimNetwork(World world)
         }
     }
 
-    /// <summary>A snapshot is a copy of an engine and the message that names it; it arrives whole or not at all, and
-    /// much is written while it is on its way.</summary>
-    public void SendSnapshot(Message.InstallSnapshot message, MemoryEngine content, Action<bool> delivered)
-    {
-        if (world.Random.NextDouble() < loss || cut.Contains((message.From, message.To)))
-        {
-            world.Schedule.After(Delay(), () => delivered(false));
-            return;
-        }
-        world.Schedule.After(5 * Delay() + world.Random.NextInt64(SlowestSnapshot), () =>
-        {
-            var member = world.Member(message.To);
-            var arrived = member is { IsUp: true } && !cut.Contains((message.From, message.To));
-            if (arrived)
-                member!.ReceiveSnapshot(message, content);
-            delivered(arrived);
-        });
-    }
+    public bool Reaches(NodeId from, NodeId to) => !cut.Contains((from, to));
 
     void Deliver(Message message, Action receive)
     {

@@ -54,7 +54,10 @@ public enum Fault
     /// <summary>A member finds its log corrupt after a crash and restarts without its entries and its vote. Sometimes
     /// its state is lost as well.</summary>
     LogLoss = 1 << 12,
-    All = Network | Partition | Crash | Pause | Clock | SlowDisk | Membership | Rot | LogLoss,
+
+    /// <summary>Planned leader transfers, and faults between the rounds of a snapshot transfer.</summary>
+    Transfer = 1 << 14,
+    All = Transfer | Network | Partition | Crash | Pause | Clock | SlowDisk | Membership | Rot | LogLoss,
 }
 
 /// <summary>Deliberate mistakes, each in the place where a real one would be made.</summary>
@@ -92,6 +95,15 @@ public enum Bug
 
     /// <summary>A proposal that may have been lost is sent again by itself.</summary>
     ProposeTwice,
+
+    /// <summary>A leader appends a proposal that was forwarded in an earlier term, and has been proposed again.</summary>
+    ProposeInLaterTerm,
+
+    /// <summary>A leader drops the proposals that followers forward during a transfer.</summary>
+    DropForwardedInTransfer,
+
+    /// <summary>A later term does not cancel an incoming snapshot, so the next one waits behind it.</summary>
+    SnapshotOutlivesTerm,
 
     /// <summary>A snapshot says that it stands for more than it holds.</summary>
     SnapshotTooOld,

@@ -16,6 +16,7 @@ public sealed record SimulationReport(
     int Crashes,
     int Elections,
     int Snapshots,
+    int MultiRoundSnapshots,
     int OvertakenReads
 );
 
@@ -38,9 +39,17 @@ public sealed class World
         Nemesis = new(this);
         SlowReaders = new(this);
         faults = new(this);
+        Scenarios = new(this);
+        calm = Scenarios.IsActive;
     }
 
     internal int SnapshotsSent { get; set; }
+
+    internal int MultiRoundSnapshots { get; set; }
+
+    internal Scenarios Scenarios { get; }
+
+    internal bool IsFaultyPeriod => Schedule.Now < Options.FaultyMilliseconds * 1000L;
 
     internal SimulationOptions Options { get; }
 
@@ -121,6 +130,7 @@ public sealed class World
             watcher.Start();
         Nemesis.Start();
         faults.Start();
+        Scenarios.Start();
     }
 
     static Entry Bootstrap(NodeId member, int index)
@@ -157,6 +167,7 @@ public sealed class World
                 Id = id,
                 AppendBytesMax = Options.Seed % 2 == 0 ? 1 << 20 : 1,
                 CountsOldTerms = Options.Bug == Bug.CommitOldTermByCounting,
+                DropsInTransfer = Options.Bug == Bug.DropForwardedInTransfer,
             },
             TickMilliseconds = SimMember.TickMicroseconds / 1000,
             State = StateOptions,
@@ -183,9 +194,25 @@ public sealed class World
     internal int TicksAtOnce() =>
         Options.Faults.HasFlag(Fault.Clock) && !calm && Random.Next(200) == 0 ? Random.Next(2, 30) : 1;
 
-    internal void Answered(SimMember member, Reply reply) => History.Answered(Schedule.Step, member, reply);
+    internal void Answered(SimMember member, Reply reply)
+    {
+        Scenarios.Answered(member, reply);
+        History.Answered(Schedule.Step, member, reply);
+    }
 
-    internal void ReadReady(SimMember member, ReadReply read) => History.ReadReady(Schedule.Step, member, read);
+    internal void ReadReady(SimMember member, ReadReply read)
+    {
+        Scenarios.RequireSuccess(member, read.ReadId, read.Error);
+        History.ReadReady(Schedule.Step, member, read);
+    }
+
+    internal void BetweenRounds(SimTransfer transfer)
+    {
+        if (Scenarios.IsActive)
+            Scenarios.BetweenRounds(transfer);
+        else
+            faults.BetweenRounds(transfer);
+    }
 
     /// <summary>Everything heals; then the cluster must have a leader, take a write, and all members must come to the
     /// same state.</summary>
@@ -282,6 +309,7 @@ public sealed class World
             faults.Crashes,
             Leaders.Count,
             SnapshotsSent,
+            MultiRoundSnapshots,
             SlowReaders.Overtaken
         );
 }
