@@ -96,7 +96,7 @@ public enum Bug
     /// <summary>A proposal that may have been lost is sent again by itself.</summary>
     ProposeTwice,
 
-    /// <summary>A leader appends a proposal that was forwarded in an earlier term, and has been proposed again.</summary>
+    /// <summary>A leader appends a proposal of an earlier term, which has also been proposed again.</summary>
     ProposeInLaterTerm,
 
     /// <summary>A leader drops the proposals that followers forward during a transfer.</summary>
