@@ -92,13 +92,14 @@ sealed class Clients(Admission requests, TimeProvider time)
     /// counts.</summary>
     const int KeptMax = 4096;
     static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(1);
+    static readonly TimeSpan ForgetPeriod = TimeSpan.FromSeconds(1);
 
     readonly ConcurrentDictionary<string, Client> all = new(StringComparer.Ordinal);
+    long forgottenAt;
 
     public Client Named(string name)
     {
-        if (all.Count > KeptMax)
-            Forget();
+        ForgetIfDue();
         var client = all.GetOrAdd(name, static name => new(name));
         client.SeenAt = time.GetTimestamp();
         return client;
@@ -118,8 +119,16 @@ sealed class Clients(Admission requests, TimeProvider time)
             }
         );
 
-    void Forget()
+    /// <summary>At most once per period: a burst of new clients must not scan the others for each of them.</summary>
+    void ForgetIfDue()
     {
+        var last = Volatile.Read(ref forgottenAt);
+        if (
+            time.GetElapsedTime(last) < ForgetPeriod
+            || Interlocked.CompareExchange(ref forgottenAt, time.GetTimestamp(), last) != last
+            || all.Count <= KeptMax
+        )
+            return;
         foreach (var (name, client) in all)
             if (time.GetElapsedTime(client.SeenAt) > KeptFor)
                 all.TryRemove(name, out _);
@@ -139,7 +148,7 @@ sealed class ConnectedClient(ConnectionContext connection, Clients clients)
     /// <summary>Taken from this connection, not begun, and counted there.</summary>
     (Client Client, int Requests) taken = (Client.Nobody, 0);
 
-    public ConnectionUse Use { get; } = new();
+    public ConnectionUse Use { get; } = connection.Features.Get<ConnectionSlot>()?.Use ?? new();
 
     /// <summary>As far as the connection and its last login tell.</summary>
     public Client Last => known?.User ?? Peer;

@@ -47,6 +47,9 @@ public sealed record MemoryBudget(long Bytes)
     /// Beyond that it gets no more.</summary>
     public long Watchers => Bytes / 2;
 
+    /// <summary>Client connections with their socket and TLS buffers.</summary>
+    public long Connections => Bytes / 4;
+
     /// <summary>Streams of one client, with 10 KiB for each.</summary>
     public int Streams => (int)Math.Min(Bytes / 2 / (10 << 10), int.MaxValue);
 

@@ -26,6 +26,9 @@ enum FrameType : byte
     Ping = 32,
     Pong = 33,
 
+    /// <summary>Nonce (8), channel (1): see <see cref="PeerDialBacks"/>.</summary>
+    DialBack = 34,
+
     Request = 40,
     Response = 41,
 

@@ -24,6 +24,12 @@ static partial class Log
     [LoggerMessage(Level = LogLevel.Warning, Message = "peer became inactive (message send to peer failed)")]
     public static partial void PeerInactive(ILogger logger, string peerId, string error);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "peer connections can be opened in only one direction")]
+    public static partial void PeerOneWay(ILogger logger, string remotePeerId, string blocked, string reason);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "peer connections can be opened in both directions again")]
+    public static partial void PeerTwoWay(ILogger logger, string remotePeerId);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "prober detected unhealthy status")]
     public static partial void PeerUnhealthy(
         ILogger logger,

@@ -1,10 +1,13 @@
-using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Store.Raft;
 using Store.State;
 
 namespace Store.Server;
 
-/// <summary>What a connection between members is for. Bulk has its own, so that it never delays heartbeats.</summary>
+/// <summary>What a connection between members carries. Bulk data has its own, so it never delays heartbeats.</summary>
 enum PeerChannel : byte
 {
     Messages = 1,
@@ -12,13 +15,13 @@ enum PeerChannel : byte
     Snapshot = 3,
 }
 
-/// <summary>Why a member turned a connection away; <see cref="Welcome"/>: it did not.</summary>
+/// <summary>Why a member rejected a connection, or <see cref="Welcome"/>. The names are on the wire.</summary>
 enum PeerRefusal : byte
 {
     Welcome = 0,
     ClusterIdMismatch = 1,
 
-    /// <summary>The one who was asked is not the member that the caller looks for.</summary>
+    /// <summary>The member that responded is not the one that the caller wants.</summary>
     UnknownMember = 2,
 
     /// <summary>The caller was removed from the cluster and may never come back.</summary>
@@ -30,100 +33,128 @@ enum PeerRefusal : byte
 }
 
 /// <summary>
-/// The first bytes of every peer connection: "SCPEER", a zero, the version, then one frame-like block: length (4),
-/// CRC-32C (4), channel (1), cluster id (8), from (8), to (8), the caller's peer URLs. The answer is one block of the
-/// same shape: refusal (1), cluster id (8), member id (8), incarnation (8).
-/// <para>
-/// After the URLs stands whether the caller takes answers on the connection itself; versions before that left it out,
-/// and pass over it. For them alone the URLs are read: a member that lags behind the log dials there one whom its log
-/// does not name yet. Where the log names somebody, it alone says where.
-/// </para>
-/// <para>
-/// Last stands the caller's incarnation (<see cref="ClusterView.Incarnation"/>), 0 where it has none. Versions before
-/// that leave it out here and in the answer, too.
-/// </para>
+/// The HTTP/1.1 Upgrade request that opens every peer connection. After the response 101 the connection carries frames
+/// (<see cref="FrameBuffer"/>) in both directions.
 /// </summary>
+/// <remarks>
+/// The request is a WebSocket opening handshake (RFC 6455 §4), because many proxies and load balancers pass no other
+/// upgrade. The frames after it are not WebSocket frames: masking would add a pass over every byte, and proxies tunnel
+/// an upgraded connection without parsing it.
+/// </remarks>
+/// <param name="PeerUrls">The caller's. A lagging member dials them if its log does not name the caller yet.</param>
+/// <param name="Incarnation">The caller's <see cref="ClusterView.Incarnation"/>, or 0.</param>
+/// <param name="DialBackNonce">From the request that the caller responds to (<see cref="PeerDialBacks"/>), or
+/// 0.</param>
 sealed record PeerHandshake(
     PeerChannel Channel,
     ulong ClusterId,
     NodeId From,
     NodeId To,
     IReadOnlyList<string> PeerUrls,
-    bool TakesAnswers = true,
-    ulong Incarnation = 0
+    ulong Incarnation = 0,
+    ulong DialBackNonce = 0
 )
 {
-    public const byte Version = 1;
+    /// <summary>Below etcd's prefix for peer traffic, which proxies may route by.</summary>
+    public const string Path = "/raft/connect";
 
-    const int BlockBytesMax = 16 << 10;
+    /// <summary>The WebSocket subprotocol, which is the version of the peer protocol.</summary>
+    public const string Protocol = "storecluster-peer.v2";
 
-    public static ReadOnlySpan<byte> Magic => "SCPEER\0"u8;
+    const string ChannelHeader = "X-Peer-Channel",
+        ToHeader = "X-Raft-To",
+        UrlsHeader = "X-PeerURLs",
+        NonceHeader = "X-Peer-Dial-Back";
 
-    public static int PrefixBytes => Magic.Length + 1;
+    /// <param name="key">The value of Sec-WebSocket-Key: 16 random bytes in base64.</param>
+    public (string Name, string Value)[] Headers(string key) =>
+        [
+            .. PeerHeaders.Upgrade,
+            ("Sec-WebSocket-Version", "13"),
+            (PeerHeaders.Key, key),
+            .. PeerHeaders.Sender(ClusterId, From, Incarnation),
+            (ChannelHeader, Channel.ToString()),
+            (ToHeader, PeerHeaders.Hex(To.Value)),
+            (UrlsHeader, string.Join(',', PeerUrls.Select(Uri.EscapeDataString))),
+            (NonceHeader, PeerHeaders.Hex(DialBackNonce)),
+        ];
 
-    public async Task<PeerAnswer> SendAsync(Stream stream, CancellationToken cancellationToken)
-    {
-        var frames = new FrameBuffer();
-        frames.BeginFrame((FrameType)Channel);
-        frames.WriteLong(ClusterId);
-        frames.WriteLong(From.Value);
-        frames.WriteLong(To.Value);
-        frames.WriteInt(PeerUrls.Count);
-        foreach (var url in PeerUrls)
-            frames.WriteText(url);
-        frames.WriteBool(TakesAnswers);
-        frames.WriteLong(Incarnation);
-        frames.EndFrame();
-        byte[] hello = [.. Magic, Version, .. frames.Written];
-        await stream.WriteAsync(hello, cancellationToken);
-        var (refusal, payload) = await ReadBlockAsync(stream, cancellationToken);
-        var reader = new PayloadReader(payload);
-        return new((PeerRefusal)refusal, reader.Long(), new(reader.Long()), reader.Remaining > 0 ? reader.Long() : 0);
-    }
+    /// <summary>Null if a header is missing or malformed.</summary>
+    /// <param name="header">Returns the value of a request header, or null.</param>
+    public static PeerHandshake? Parse(Func<string, string?> header) =>
+        PeerHeaders.ParseSender(header) is var (clusterId, from, incarnation)
+        && PeerHeaders.ParseName<PeerChannel>(header(ChannelHeader)) is { } channel
+        && PeerHeaders.ParseHex(header(ToHeader)) is { } to
+        && PeerHeaders.ParseHex(header(NonceHeader)) is { } nonce
+            ? new(channel, clusterId, from, new(to), ParseUrls(header(UrlsHeader) ?? ""), incarnation, nonce)
+            : null;
 
-    /// <summary>Reads what follows the magic and the version.</summary>
-    public static async Task<PeerHandshake> ReceiveAsync(Stream stream, CancellationToken cancellationToken)
-    {
-        var (channel, payload) = await ReadBlockAsync(stream, cancellationToken);
-        var reader = new PayloadReader(payload);
-        var (cluster, from, to) = (reader.Long(), new NodeId(reader.Long()), new NodeId(reader.Long()));
-        var urls = new string[reader.Count(4)];
-        for (var i = 0; i < urls.Length; i++)
-            urls[i] = reader.Text();
-        var takesAnswers = reader.Remaining > 0 && reader.Bool();
-        var incarnation = reader.Remaining > 0 ? reader.Long() : 0;
-        return new((PeerChannel)channel, cluster, from, to, urls, takesAnswers, incarnation);
-    }
-
-    public static async Task AnswerAsync(Stream stream, PeerAnswer answer, CancellationToken cancellationToken)
-    {
-        var frames = new FrameBuffer();
-        frames.BeginFrame((FrameType)answer.Refusal);
-        frames.WriteLong(answer.ClusterId);
-        frames.WriteLong(answer.Member.Value);
-        frames.WriteLong(answer.Incarnation);
-        frames.EndFrame();
-        await stream.WriteAsync(frames.WrittenMemory, cancellationToken);
-        await stream.FlushAsync(cancellationToken);
-    }
-
-    static async Task<(byte Type, ReadOnlyMemory<byte> Payload)> ReadBlockAsync(
-        Stream stream,
-        CancellationToken cancellationToken
-    )
-    {
-        var header = new byte[FrameBuffer.HeaderBytes];
-        await stream.ReadExactlyAsync(header, cancellationToken);
-        var length = BinaryPrimitives.ReadInt32LittleEndian(header);
-        if (length is < 1 or > BlockBytesMax)
-            throw new InvalidDataException("handshake of an impossible length");
-        var body = new byte[length];
-        await stream.ReadExactlyAsync(body, cancellationToken);
-        if (Crc32C.Compute(body) != BinaryPrimitives.ReadUInt32LittleEndian(header.AsSpan(4)))
-            throw new InvalidDataException("handshake with a wrong checksum");
-        return (body[0], body.AsMemory(1));
-    }
+    static string[] ParseUrls(string list) =>
+        [.. list.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Uri.UnescapeDataString)];
 }
 
-/// <param name="ClusterId">The answering member's cluster.</param>
-sealed record PeerAnswer(PeerRefusal Refusal, ulong ClusterId, NodeId Member, ulong Incarnation);
+/// <summary>A member's response to a <see cref="PeerHandshake"/>, with its own cluster, ID and incarnation.</summary>
+sealed record PeerAnswer(PeerRefusal Refusal, ulong ClusterId, NodeId Member, ulong Incarnation)
+{
+    const string ResultHeader = "X-Peer-Result";
+
+    /// <param name="key">The request's Sec-WebSocket-Key.</param>
+    public (string Name, string Value)[] Headers(string key) =>
+        [
+            .. Refusal == PeerRefusal.Welcome
+                ? [.. PeerHeaders.Upgrade, ("Sec-WebSocket-Accept", AcceptOf(key))]
+                : new[] { ("Cache-Control", "no-store") },
+            .. PeerHeaders.Sender(ClusterId, Member, Incarnation),
+            (ResultHeader, Refusal.ToString()),
+        ];
+
+    /// <summary>Null if the response is not from a member.</summary>
+    /// <param name="header">Returns the value of a response header, or null.</param>
+    public static PeerAnswer? Parse(Func<string, string?> header) =>
+        PeerHeaders.ParseSender(header) is var (clusterId, member, incarnation) && header(ResultHeader) is { } result
+            ? new(
+                PeerHeaders.ParseName<PeerRefusal>(result) ?? PeerRefusal.UnsupportedVersion,
+                clusterId,
+                member,
+                incarnation
+            )
+            : null;
+
+    [SuppressMessage("Security", "CA5350", Justification = "RFC 6455 prescribes SHA-1 here. It protects nothing.")]
+    static string AcceptOf(string key) =>
+        Convert.ToBase64String(SHA1.HashData(Encoding.ASCII.GetBytes(key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11")));
+}
+
+/// <summary>The headers that both sides of the handshake send. Numbers are hexadecimal, as in etcd.</summary>
+static class PeerHeaders
+{
+    public const string Key = "Sec-WebSocket-Key",
+        Protocol = "Sec-WebSocket-Protocol";
+
+    const string Cluster = "X-Etcd-Cluster-ID",
+        From = "X-Server-From",
+        Incarnation = "X-Peer-Incarnation";
+
+    public static (string, string)[] Upgrade =>
+        [("Connection", "Upgrade"), ("Upgrade", "websocket"), (Protocol, PeerHandshake.Protocol)];
+
+    public static (string, string)[] Sender(ulong clusterId, NodeId member, ulong incarnation) =>
+        [(Cluster, Hex(clusterId)), (From, Hex(member.Value)), (Incarnation, Hex(incarnation))];
+
+    public static (ulong ClusterId, NodeId Member, ulong Incarnation)? ParseSender(Func<string, string?> header) =>
+        ParseHex(header(Cluster)) is { } clusterId
+        && ParseHex(header(From)) is { } member
+        && ParseHex(header(Incarnation)) is { } incarnation
+            ? (clusterId, new NodeId(member), incarnation)
+            : null;
+
+    public static string Hex(ulong number) => number.ToString("x", CultureInfo.InvariantCulture);
+
+    public static ulong? ParseHex(string? text) =>
+        ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : null;
+
+    public static T? ParseName<T>(string? text)
+        where T : struct, Enum => Enum.TryParse<T>(text, out var value) && Enum.GetName(value) == text ? value : null;
+}

@@ -1,276 +1,240 @@
 using System.IO.Pipelines;
-using System.Net.Sockets;
 using Store.Raft;
 
 namespace Store.Server;
 
 /// <summary>
-/// Messages on their way to one member: an outbox and the connection that empties it. The loop's thread encodes and,
-/// when the connection is idle, hands the bytes straight to the socket: a wake-up of another thread on the way would
-/// cost more than the copy. What the socket does not take at once is left to the writer task. Without a connection
-/// messages are dropped: Raft repairs what is lost, and old messages only harm.
+/// The message connections between this member and one peer. Each member dials the other and normally sends on the
+/// connection that it dialed. While that one is missing or quiet, it sends on the one that the peer dialed, so one
+/// reachable peer port per pair of members is enough.
 /// </summary>
+/// <remarks>Without a connection messages are dropped: Raft repairs losses, and old messages only do harm.</remarks>
 sealed class PeerLink : IAsyncDisposable
 {
     const int OutboxBytesMax = 96 << 20;
 
-    /// <summary>More than this is not copied into the socket by the loop's thread.</summary>
-    const int DirectBytesMax = 128 << 10;
+    /// <summary>For a peer that has only introduced itself, which any caller can do.</summary>
+    const int UnnamedOutboxBytesMax = 4 << 20;
+
     internal static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A connection that answers no ping for so long is dead, whatever TCP believes.</summary>
+    /// <summary>A connection that answers no ping for this long is closed, whatever its TCP state.</summary>
     internal static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(5);
 
+    /// <summary>A connection that fails sooner does not reset the backoff.</summary>
     static readonly TimeSpan Settled = TimeSpan.FromSeconds(3);
 
     readonly PeerNetwork network;
     readonly CancellationTokenSource stopping = new();
     readonly Lock gate = new();
-    readonly SemaphoreSlim writerWake = new(0, 1);
-    FrameBuffer outbox = new();
-    FrameBuffer spare = new();
-    Stream? stream;
-    Socket? socket;
-    string? connectedUrl;
+    readonly List<Accepted> accepted = [];
+    readonly OneWayReport oneWay;
+    readonly Task dialing;
+    PeerConnection? dialed;
+    volatile PeerConnection? route;
+
+    /// <summary>Without a route: a connection whose peer is not verified. It carries only Raft responses.</summary>
+    volatile PeerConnection? responseRoute;
+    volatile string? connectedUrl;
+    volatile bool prefersDialBack;
+    string dialError = "";
     TaskCompletionSource woken = NewWake();
-    bool writerBusy;
-    long lastPongTimestamp;
-    readonly Task running;
 
     public PeerLink(PeerNetwork network, NodeId id, IReadOnlyList<string> urls)
     {
-        this.network = network;
-        Id = id;
-        Urls = urls;
-        running = Task.Run(RunAsync);
+        (this.network, Id, Urls, Stopping) = (network, id, urls, stopping.Token);
+        oneWay = new(id, network.Time, network.Logger);
+        dialing = Task.Run(KeepDialedAsync);
     }
 
     public NodeId Id { get; }
 
     public IReadOnlyList<string> Urls { get; set; }
 
-    /// <summary>The log names the member, or the flags of a first start do. Else it has only introduced
+    /// <summary>The log names the member, or the flags of a first start do. Otherwise it has only introduced
     /// itself.</summary>
     public bool IsNamed { get; set; }
 
-    public bool IsConnected => Volatile.Read(ref stream) is not null;
+    public bool IsConnected => route is not null;
 
-    /// <summary>The one of its URLs that works; null without a connection.</summary>
-    public string? ConnectedUrl => Volatile.Read(ref connectedUrl);
+    /// <summary>The URL of the dialed connection, or null if there is none.</summary>
+    public string? ConnectedUrl => connectedUrl;
 
-    Tally BytesSent => field ??= PeerNetwork.BytesSentTo(Id);
+    /// <summary>Canceled when the member has been removed or this one stops. All its connections end then.</summary>
+    public CancellationToken Stopping { get; }
 
-    /// <summary>The member has been heard from: it is dialled now if it was given up for a while.</summary>
+    /// <summary>Ends the backoff, because the member has just connected and is therefore running.</summary>
     public void Wake() => Volatile.Read(ref woken).TrySetResult();
 
-    /// <summary>Called by the loop's thread only; goes out with <see cref="Flush"/>.</summary>
-    public void Add(Message message)
-    {
-        lock (gate)
-        {
-            if (stream is null)
-                return;
-            if (outbox.Count > OutboxBytesMax)
-            {
-                // The member takes nothing more: a new connection starts with an empty outbox.
-                stream.Dispose();
-                return;
-            }
-            MessageCodec.Write(outbox, message);
-        }
-    }
+    /// <summary>Queues a message until <see cref="Flush"/>.</summary>
+    public void Add(Message message) =>
+        (route ?? (IsResponse(message) ? responseRoute : null))?.Add(
+            message,
+            IsNamed ? OutboxBytesMax : UnnamedOutboxBytesMax
+        );
 
-    public void Flush()
-    {
-        lock (gate)
-        {
-            if (outbox.Count == 0 || writerBusy || stream is null)
-                return;
-            if (socket is not null && outbox.Count <= DirectBytesMax)
-            {
-                var sent = socket.Send(outbox.Written, SocketFlags.None, out var error);
-                if (error == SocketError.Success)
-                {
-                    BytesSent.Add(sent);
-                    outbox.Consume(sent);
-                    if (outbox.Count == 0)
-                        return;
-                }
-                // Any other outcome than "would block" shows again in the writer, which ends the connection.
-            }
-            writerBusy = true;
-            if (writerWake.CurrentCount == 0)
-                writerWake.Release();
-        }
-    }
+    public void Flush() => (route ?? responseRoute)?.Flush();
 
-    async Task RunAsync()
+    /// <summary>These carry no data. A lagging member may know only an old address of the leader, which the leader's
+    /// certificate does not name. It learns the new one from the log, and gets the log only if it responds.</summary>
+    static bool IsResponse(Message message) =>
+        message
+            is Message.AppendAccepted
+                or Message.AppendRejected
+                or Message.HeartbeatReply
+                or Message.PreVoteReply
+                or Message.VoteReply;
+
+    /// <inheritdoc cref="PeerNetwork.DialAsync"/>
+    public async Task<Stream> OpenAsync(PeerChannel channel, CancellationToken cancellationToken)
     {
-        var backOff = new BackOff();
-        for (var attempt = 0; !stopping.IsCancellationRequested; attempt++)
+        if (!prefersDialBack && connectedUrl is { } url)
         {
-            var reached = false;
             try
             {
-                var urls = Urls;
-                var url = urls[attempt % urls.Count];
-                var (connected, answer) = await network.Dialer.DialAsync(url, Id, PeerChannel.Messages, stopping.Token);
-                if (connected is null)
-                {
-                    network.Refused(Id, answer);
-                }
-                else
-                {
-                    reached = true;
-                    network.Connected(Id);
-                    var since = network.Time.GetTimestamp();
-                    try
-                    {
-                        await ServeAsync(connected, url);
-                    }
-                    finally
-                    {
-                        // One of the two may end each connection at its first message.
-                        if (network.Time.GetElapsedTime(since) > Settled)
-                            backOff.Reset();
-                    }
-                }
+                if (await network.Dialer.DialAsync(url, Id, channel, cancellationToken) is { Stream: { } stream })
+                    return stream;
             }
-            catch (Exception e)
+            catch (IOException)
             {
-                // Whatever it is: a link that ends never comes back. Nobody may be able to dial what the log says.
-                if (!stopping.IsCancellationRequested)
-                    network.LostContact(Id, reached, e);
+                // A stateful firewall can keep established connections and block new ones.
             }
-            if (stopping.IsCancellationRequested)
-                return;
+        }
+        prefersDialBack = false;
+        var messages = route ?? throw new IOException("the member is not connected");
+        var dialedBack = await network.DialBacks.RequestAsync(Id, channel, messages, cancellationToken);
+        prefersDialBack = true;
+        return dialedBack;
+    }
+
+    /// <summary>Serves a connection that the peer dialed until it fails, and throws the reason.</summary>
+    /// <param name="proves">Whether the peer has authenticated as strongly as dialing this URL would require.</param>
+    public async Task ServeAcceptedAsync(
+        PeerConnection connection,
+        Func<string, bool> proves,
+        CancellationToken cancellationToken
+    )
+    {
+        var entry = new Accepted(connection, proves);
+        var reason = "the member closed the connection";
+        Update(() => accepted.Add(entry));
+        try
+        {
+            await connection.RunAsync(() => Update(), cancellationToken);
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            reason = e.Message;
+            throw;
+        }
+        finally
+        {
+            Update(() => accepted.Remove(entry), reason);
+        }
+    }
+
+    async Task KeepDialedAsync()
+    {
+        var backOff = new BackOff();
+        for (var attempt = 0; !Stopping.IsCancellationRequested; attempt++)
+        {
+            var urls = Urls;
+            if (await DialAndServeAsync(urls[attempt % urls.Count]) > Settled)
+                backOff.Reset();
             var heard = Volatile.Read(ref woken).Task;
             await heard
-                .WaitAsync(backOff.Next(), network.Time, stopping.Token)
+                .WaitAsync(backOff.Next(), network.Time, Stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            // A member that starts speaks a moment before it listens: the next attempts must not be far apart.
+            // A starting member dials shortly before it listens, so the next attempts must follow quickly.
             if (heard.IsCompleted)
                 backOff.Reset();
             Volatile.Write(ref woken, NewWake());
         }
     }
 
-    static TaskCompletionSource NewWake() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    async Task ServeAsync(Stream connected, string url)
+    /// <returns>How long the connection lasted.</returns>
+    async Task<TimeSpan> DialAndServeAsync(string url)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
-        lastPongTimestamp = network.Time.GetTimestamp();
-        lock (gate)
-        {
-            outbox.Clear();
-            writerBusy = false;
-            socket = (connected as NetworkStream)?.Socket;
-            if (socket is not null)
-                socket.Blocking = false;
-            stream = connected;
-            connectedUrl = url;
-        }
         try
         {
-            Task[] parts =
-            [
-                ReadAnswersAsync(connected, ended.Token),
-                WriteAsync(connected, ended.Token),
-                PingAsync(ended.Token),
-            ];
-            await await Task.WhenAny(parts);
+            var result = await network.Dialer.DialAsync(url, Id, PeerChannel.Messages, Stopping);
+            if (result.Stream is not null)
+                return await ServeDialedAsync(result, url);
+            dialError = $"the member rejected the connection ({result.Answer.Refusal})";
+            network.Refused(Id, result.Answer);
         }
-        finally
+        catch (Exception e)
         {
-            lock (gate)
-            {
-                stream = null;
-                connectedUrl = null;
-                socket = null;
-                outbox.Clear();
-            }
-            await ended.CancelAsync();
-            await connected.DisposeAsync();
-            network.Disconnected(Id);
+            // The link must survive any failure: the log may contain a URL that cannot be dialed.
+            dialError = e.Message;
+            if (!Stopping.IsCancellationRequested)
+                network.DialFailed(Id, e);
         }
+        return TimeSpan.Zero;
     }
 
-    async Task WriteAsync(Stream connected, CancellationToken cancellationToken)
+    async Task<TimeSpan> ServeDialedAsync(DialResult result, string url)
     {
-        while (true)
+        var since = network.Time.GetTimestamp();
+        await using var stream = result.Stream!;
+        result.Socket?.Blocking = false;
+        var input = PipeReader.Create(stream, PeerDialer.ReaderOptions);
+        using var connection = new PeerConnection(network, Id, input, stream, result.Socket);
+        try
         {
-            await writerWake.WaitAsync(cancellationToken);
-            while (TakeOutbox() is { } full)
-            {
-                await connected.WriteAsync(full.WrittenMemory, cancellationToken);
-                BytesSent.Add(full.Count);
-                full.Clear();
-            }
+            Update(() => (dialed, connectedUrl, prefersDialBack) = (connection, url, false));
+            await connection.RunAsync(() => Update(), Stopping);
         }
+        catch (Exception e)
+        {
+            dialError = e.Message;
+            if (e is InvalidDataException)
+                network.Lies.Tell(Id, e.Message);
+        }
+        Update(() => (dialed, connectedUrl) = (null, null), dialError);
+        await input.CompleteAsync();
+        return network.Time.GetElapsedTime(since);
     }
 
-    /// <summary>What is to be written next; null hands the connection back to the loop's thread.</summary>
-    FrameBuffer? TakeOutbox()
+    /// <summary>Applies a change of the connections, selects the route, and reports what that changes.</summary>
+    void Update(Action? change = null, string reason = "")
     {
         lock (gate)
         {
-            if (outbox.Count == 0)
-            {
-                writerBusy = false;
-                return null;
-            }
-            // Also set when a wake-up left over from the connection before came first: from here on the loop's thread
-            // keeps off the socket.
-            writerBusy = true;
-            (outbox, spare) = (spare, outbox);
-            return spare;
+            change?.Invoke();
+            var (before, after) = (route, SelectRoute());
+            route = after;
+            responseRoute = after is null && accepted is [.., var newest] ? newest.Connection : null;
+            if (before is null && after is not null)
+                network.Connected(Id);
+            else if (before is not null && after is null)
+                network.Disconnected(Id, Stopping.IsCancellationRequested ? null : reason);
+            else if (before != after && (before!.IsQuiet || !IsOpen(before)))
+                network.Rerouted(Id);
+            if (IsNamed)
+                oneWay.Observe(isDialed: dialed is not null, isAccepted: accepted.Count > 0, dialError);
         }
     }
 
-    async Task PingAsync(CancellationToken cancellationToken)
+    PeerConnection? SelectRoute()
     {
-        using var timer = new PeriodicTimer(PingInterval, network.Time);
-        while (await timer.WaitForNextTickAsync(cancellationToken))
-        {
-            if (network.Time.GetElapsedTime(Volatile.Read(ref lastPongTimestamp)) > SilenceMax)
-                throw new IOException("no answer to pings");
-            lock (gate)
-            {
-                outbox.BeginFrame(FrameType.Ping);
-                outbox.WriteLong((ulong)network.Time.GetTimestamp());
-                outbox.EndFrame();
-            }
-            Flush();
-        }
+        if (dialed is { IsQuiet: false })
+            return dialed;
+        var reverse = accepted.FindLast(each => Urls.Any(each.Proves))?.Connection;
+        return reverse is { IsQuiet: false } ? reverse : dialed ?? reverse;
     }
 
-    async Task ReadAnswersAsync(Stream connected, CancellationToken cancellationToken)
-    {
-        var input = PipeReader.Create(connected, new(leaveOpen: true));
-        await PeerFrames.ReadAsync(input, TakeAnswer, paused: null, cancellationToken);
-        throw new IOException("the member closed the connection");
-    }
+    bool IsOpen(PeerConnection connection) =>
+        connection == dialed || accepted.Exists(each => each.Connection == connection);
 
-    bool TakeAnswer(FrameType type, ReadOnlyMemory<byte> payload)
-    {
-        if (type != FrameType.Pong)
-        {
-            var answer = network.Lies.Read(type, payload, Id, network.Self);
-            network.Received([answer ?? throw new InvalidDataException($"unexpected frame {type}")]);
-            return true;
-        }
-        var sent = (long)new PayloadReader(payload).Long();
-        Volatile.Write(ref lastPongTimestamp, network.Time.GetTimestamp());
-        PeerNetwork.CountRoundTrip(Id, network.Time.GetElapsedTime(sent));
-        return true;
-    }
+    static TaskCompletionSource NewWake() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public async ValueTask DisposeAsync()
     {
         await stopping.CancelAsync();
-        await running;
+        await dialing;
         stopping.Dispose();
-        writerWake.Dispose();
     }
+
+    sealed record Accepted(PeerConnection Connection, Func<string, bool> Proves);
 }

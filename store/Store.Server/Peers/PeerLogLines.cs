@@ -18,24 +18,32 @@ sealed class PeerLogLines(NodeId self, TimeProvider time, ILogger logger)
     static readonly TimeSpan ProbePause = TimeSpan.FromSeconds(30);
 
     readonly ConcurrentDictionary<NodeId, Outage> outages = new();
-    readonly ConcurrentDictionary<NodeId, bool> active = new();
+    readonly ConcurrentDictionary<NodeId, string> notUpgraded = new();
 
     public void Connected(NodeId id)
     {
         outages.TryRemove(id, out _);
-        active[id] = true;
         Log.PeerConnected(logger, id.ToString());
         Log.StreamEstablished(logger, Stream, self.ToString(), id.ToString());
     }
 
-    /// <summary>The connection has ended, or there was none to be had.</summary>
     public void Lost(NodeId id, string error)
     {
-        if (active.TryRemove(id, out _))
-        {
-            Log.StreamLost(logger, Stream, self.ToString(), id.ToString(), error);
-            Log.PeerInactive(logger, id.ToString(), error);
-        }
+        notUpgraded.TryRemove(id, out _);
+        Log.StreamLost(logger, Stream, self.ToString(), id.ToString(), error);
+        Log.PeerInactive(logger, id.ToString(), error);
+    }
+
+    /// <summary>Logs a misconfigured proxy at once, and not again for each retry.</summary>
+    public void NotUpgraded(NodeId id, string error)
+    {
+        if (notUpgraded.TryAdd(id, error))
+            Log.PeerRefused(logger, id.ToString(), error);
+    }
+
+    /// <summary>An attempt to connect has failed.</summary>
+    public void Unreachable(NodeId id, string error)
+    {
         var outage = outages.GetOrAdd(id, _ => new(time.GetTimestamp(), new(time, ProbePause)));
         if (time.GetElapsedTime(outage.Since) >= ProbePatience && outage.Probes.MaySay())
             Log.PeerUnhealthy(logger, "ROUND_TRIPPER_RAFT_MESSAGE", id.ToString(), "0s", error);

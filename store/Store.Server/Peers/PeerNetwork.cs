@@ -15,14 +15,12 @@ sealed class PeerNetwork : IAsyncDisposable
     /// like.</summary>
     const int UnknownMax = 16;
 
-    readonly ILogger logger;
     readonly PeerLogLines news;
     readonly Lock gate = new();
     readonly HashSet<(NodeId, PeerRefusal)> refusalsLogged = [];
     readonly List<Task> retiring = [];
     ImmutableDictionary<NodeId, PeerLink> links = ImmutableDictionary<NodeId, PeerLink>.Empty;
     ImmutableDictionary<NodeId, PeerRequests> requests = ImmutableDictionary<NodeId, PeerRequests>.Empty;
-    ImmutableDictionary<NodeId, PeerInbox> inboxes = ImmutableDictionary<NodeId, PeerInbox>.Empty;
     ClusterView cluster = ClusterView.Empty;
     bool stopped;
 
@@ -35,7 +33,8 @@ sealed class PeerNetwork : IAsyncDisposable
         ILogger logger
     )
     {
-        (ClusterId, Self, Time, this.logger) = (clusterId, self, time, logger);
+        (ClusterId, Self, Tls, Time, Logger) = (clusterId, self, tls, time, logger);
+        DialBacks = new(this);
         news = new(self, time, logger);
         Lies = new(time, logger);
         Dialer = new(clusterId, self, ownPeerUrls, tls) { Cluster = () => Cluster };
@@ -53,6 +52,12 @@ sealed class PeerNetwork : IAsyncDisposable
 
     internal PeerDialer Dialer { get; }
 
+    internal PeerDialBacks DialBacks { get; }
+
+    internal TlsDialing Tls { get; }
+
+    internal ILogger Logger { get; }
+
     internal PeerLies Lies { get; init; }
 
     /// <summary>Set once, before the first member is added, like <see cref="Unreachable"/>.</summary>
@@ -60,8 +65,7 @@ sealed class PeerNetwork : IAsyncDisposable
 
     public Action<NodeId> Unreachable { get; set; } = _ => { };
 
-    /// <summary>Answers that came back on a connection of this member's own. Set once, before the first member is
-    /// added.</summary>
+    /// <summary>Takes a batch of messages from one peer. Set once, before the first member is added.</summary>
     public Action<IReadOnlyList<Message>> Received { get; set; } = _ => { };
 
     /// <summary>Another member, which the log or the flags name, says that this one was removed. Called at every
@@ -104,11 +108,13 @@ sealed class PeerNetwork : IAsyncDisposable
         }
     }
 
+    internal PeerLink? LinkTo(NodeId id) => links.GetValueOrDefault(id);
+
     /// <summary>
-    /// Somebody introduced itself, and can be dialled now. Only one whom neither the log nor anybody else has named is
-    /// dialled where it says (<see cref="PeerHandshake"/>): what a caller claims of a known member changes nothing.
+    /// A peer has connected, so it can be dialed now. The URLs that it claims are used only if the member is unknown.
     /// </summary>
-    public void Meet(NodeId id, IReadOnlyList<string> claimed)
+    /// <returns>Null for an unknown member that names no URL, or if there are too many unknown members.</returns>
+    internal PeerLink? Meet(NodeId id, IReadOnlyList<string> claimed)
     {
         lock (gate)
         {
@@ -116,6 +122,7 @@ sealed class PeerNetwork : IAsyncDisposable
                 link.Wake();
             else if (links.Keys.Count(known => !Cluster.Members.ContainsKey(known)) < UnknownMax)
                 Know(id, claimed, isNamed: false);
+            return LinkTo(id);
         }
     }
 
@@ -142,38 +149,11 @@ sealed class PeerNetwork : IAsyncDisposable
     {
         for (var i = 0; i < messages.Count; i++)
         {
-            if (links.TryGetValue(messages[i].To, out var link) && link.IsConnected)
+            if (links.TryGetValue(messages[i].To, out var link))
                 link.Add(messages[i]);
-            else if (IsAnswer(messages[i]) && inboxes.TryGetValue(messages[i].To, out var inbox))
-                inbox.Answer(messages[i]);
         }
         foreach (var link in links.Values)
             link.Flush();
-    }
-
-    static bool IsAnswer(Message message) =>
-        message
-            is Message.AppendAccepted
-                or Message.AppendRejected
-                or Message.HeartbeatReply
-                or Message.PreVoteReply
-                or Message.VoteReply;
-
-    /// <summary>The member takes answers on the connection that it has opened, for as long as it cannot be
-    /// dialled.</summary>
-    internal void Attach(NodeId id, PeerInbox inbox)
-    {
-        lock (gate)
-            inboxes = inboxes.SetItem(id, inbox);
-    }
-
-    internal void Detach(NodeId id, PeerInbox inbox)
-    {
-        lock (gate)
-        {
-            if (inboxes.TryGetValue(id, out var attached) && attached == inbox)
-                inboxes = inboxes.Remove(id);
-        }
     }
 
     /// <summary>Asks the member; null when it cannot be reached or does not answer in time.</summary>
@@ -195,16 +175,14 @@ sealed class PeerNetwork : IAsyncDisposable
         return channel.AskAsync(question, timeout, cancellationToken);
     }
 
-    /// <summary>Opens one more connection to a member, at the URL that its link has found to work. A member that is
-    /// away is dialled by its link alone, which knows when: questions come by the hundred, and each is
-    /// repeated.</summary>
-    internal async Task<Stream> DialAsync(NodeId id, PeerChannel channel, CancellationToken cancellationToken)
-    {
-        if (!links.TryGetValue(id, out var link) || link.ConnectedUrl is not { } url)
-            throw new IOException("the member is away");
-        var (stream, answer) = await Dialer.DialAsync(url, id, channel, cancellationToken);
-        return stream ?? throw new IOException($"refused: {answer.Refusal}");
-    }
+    /// <summary>
+    /// Opens a connection of the given kind to a member, by dialing it or by having it dial back. Fails at once while
+    /// there is no message connection: only the link retries an unreachable member, with backoff.
+    /// </summary>
+    /// <exception cref="IOException">The connection cannot be opened in either direction.</exception>
+    internal Task<Stream> DialAsync(NodeId id, PeerChannel channel, CancellationToken cancellationToken) =>
+        LinkTo(id)?.OpenAsync(channel, cancellationToken)
+        ?? Task.FromException<Stream>(new IOException("the member is not connected"));
 
     internal void Connected(NodeId id)
     {
@@ -217,8 +195,9 @@ sealed class PeerNetwork : IAsyncDisposable
         Reached(id);
     }
 
-    /// <summary>A connection of which <see cref="Connected"/> was told has ended.</summary>
-    internal void Disconnected(NodeId id)
+    /// <summary>The last message connection to the member has ended.</summary>
+    /// <param name="reason">Null if this member ended it on purpose.</param>
+    internal void Disconnected(NodeId id, string? reason)
     {
         StoreMetrics.ActivePeers.Add(-1, new("Local", Self.ToString()), new("Remote", id.ToString()));
         StoreMetrics.DisconnectedPeers.Add(
@@ -227,19 +206,41 @@ sealed class PeerNetwork : IAsyncDisposable
             new KeyValuePair<string, object?>("Remote", id.ToString())
         );
         Unreachable(id);
+        if (reason is null)
+            return;
+        CountSendFailure(id);
+        news.Lost(id, reason);
     }
 
-    /// <param name="reached">There was a connection. A member that stays away is dialled many times, and lost
-    /// once.</param>
-    internal void LostContact(NodeId id, bool reached, Exception reason)
+    /// <summary>Messages now take another connection. Those on the previous one may have been lost.</summary>
+    internal void Rerouted(NodeId id)
     {
-        StoreMetrics.PeerSentFailures.Add(1, new KeyValuePair<string, object?>("To", id.ToString()));
-        news.Lost(id, reason.Message);
-        if (reached && reason is InvalidDataException)
-            Lies.Tell(id, reason.Message);
-        if (!reached)
-            Log.PeerNotReached(logger, id.ToString(), reason.Message);
+        CountSendFailure(id);
+        Unreachable(id);
+        Reached(id);
     }
+
+    internal void DialFailed(NodeId id, Exception reason)
+    {
+        Log.PeerNotReached(Logger, id.ToString(), reason.Message);
+        if (reason is NotUpgradedException { IsBackendDown: false })
+            news.NotUpgraded(id, reason.Message);
+        if (IsConnected(id))
+            return;
+        CountSendFailure(id);
+        news.Unreachable(id, reason.Message);
+    }
+
+    /// <summary>A connection that this member served has ended.</summary>
+    internal void ConnectionEnded(NodeId id, Exception reason)
+    {
+        Log.PeerHungUp(Logger, id.ToString(), reason.Message);
+        if (reason is InvalidDataException)
+            Lies.Tell(id, reason.Message);
+    }
+
+    static void CountSendFailure(NodeId to) =>
+        StoreMetrics.PeerSentFailures.Add(1, new KeyValuePair<string, object?>("To", to.ToString()));
 
     internal void Refused(NodeId id, PeerAnswer answer)
     {
@@ -279,7 +280,7 @@ sealed class PeerNetwork : IAsyncDisposable
                 : $"this member {FormerData}",
             _ => "it speaks another version of the peer protocol",
         };
-        Log.PeerRefused(logger, id.ToString(), reason);
+        Log.PeerRefused(Logger, id.ToString(), reason);
     }
 
     internal const string FormerData =
@@ -327,5 +328,6 @@ sealed class PeerNetwork : IAsyncDisposable
         foreach (var channel in requests.Values)
             await channel.DisposeAsync();
         await Task.WhenAll(retiring);
+        await DialBacks.DisposeAsync();
     }
 }

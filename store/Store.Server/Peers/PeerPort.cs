@@ -13,8 +13,8 @@ namespace Store.Server;
 
 /// <summary>
 /// The peer port, with a server of its own: it opens before this member serves clients and closes after it has stopped
-/// to, so that leadership can be handed over in between. Beside the peer protocol it answers GET /members (how a new
-/// member finds itself), /version, /health, /raft/probing and /downgrade/enabled.
+/// to, so that leadership can be handed over in between. It speaks HTTP/1.1: the upgrade to the peer protocol,
+/// /members (how a new member finds itself), /version, /health, /raft/probing and /downgrade/enabled.
 /// </summary>
 sealed class PeerPort : IAsyncDisposable
 {
@@ -58,21 +58,21 @@ sealed class PeerPort : IAsyncDisposable
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "store" });
         var urls = options.ListenPeerUrls;
-        var idle = IdleConnections.Within(options.Memory);
+        var limit = ConnectionLimit.ForOperations(options.Memory, TimeProvider.System, logger);
         builder
             .WebHost.UseKestrelCore()
             .UseSockets(sockets => ListeningSockets.Apply(sockets, options.ReusesPorts))
             .ConfigureKestrel(kestrel =>
             {
                 kestrel.AddServerHeader = false;
-                // A connection between members is open and mostly silent for as long as both live.
-                kestrel.Limits.KeepAliveTimeout = TimeSpan.FromMinutes(2);
+                kestrel.Limits.RequestHeadersTimeout = TimeSpan.FromSeconds(5);
                 foreach (var url in urls)
-                    Listen(kestrel, url, tls, peers, idle);
+                    Listen(kestrel, url, tls, limit);
             });
         builder.Services.AddRoutingCore();
         var application = builder.Build();
-        application.Run(http => AnswerAsync(http, clusterId, loop));
+        application.Use(Listener.CountAsync);
+        application.Run(http => AnswerAsync(http, peers, clusterId, loop));
         try
         {
             await application.StartAsync(cancellationToken);
@@ -87,24 +87,23 @@ sealed class PeerPort : IAsyncDisposable
         return new(application);
     }
 
-    static void Listen(KestrelServerOptions kestrel, Uri url, TlsListening? tls, PeerServer peers, IdleConnections idle)
+    static void Listen(KestrelServerOptions kestrel, Uri url, TlsListening? tls, ConnectionLimit limit)
     {
-        var silent = CountedConnections.Silent();
         void Configure(ListenOptions listen)
         {
             listen.Protocols = HttpProtocols.Http1;
             listen.Use(next =>
                 connection =>
                 {
-                    CountedConnections.All.Enter(connection);
-                    connection.Features.Set(silent.Enter(connection));
+                    limit.Enter(connection);
                     return next(connection);
                 }
             );
             if (url.Scheme is "https" or "unixs")
                 tls!.Use(listen);
-            peers.Use(listen);
-            Listener.Peers.Mark(listen, idle);
+            else
+                FirstBytes.AdmitPlaintext(listen);
+            Listener.Peers.Mark(listen);
         }
 
         if (UnixSockets.EndPointOf(url) is { } file)
@@ -126,13 +125,14 @@ sealed class PeerPort : IAsyncDisposable
             );
     }
 
-    static Task AnswerAsync(HttpContext http, ulong clusterId, ReplicaLoop loop)
+    static Task AnswerAsync(HttpContext http, PeerServer peers, ulong clusterId, ReplicaLoop loop)
     {
-        Listener.Hear(http);
         if (!Listener.Peers.Serves(http.Request))
             return UnknownRequests.RefusePathAsync(http);
         switch (http.Request.Path.Value)
         {
+            case PeerHandshake.Path:
+                return peers.ServeAsync(http);
             case "/members":
                 var (header, value, body) = JoinedCluster.Answer(clusterId, loop.View.Cluster);
                 http.Response.Headers[header] = value;

@@ -1,179 +1,113 @@
-using System.Buffers;
-using System.Collections.Immutable;
 using System.IO.Pipelines;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Store.Raft;
-using Store.State;
 
 namespace Store.Server;
 
 /// <summary>
-/// The receiving end of the peer port. A connection that opens with the peer protocol's magic is served here, frame by
-/// frame, directly on Kestrel's pipe; any other is left in place for Kestrel's HTTP/1.1 (GET /members, /version,
-/// /health).
-/// <para>
-/// Not gRPC as first designed: one hop and most of the CPU of a message went into HTTP/2 framing and protobuf, which
-/// nobody but members themselves would ever read.
-/// </para>
+/// The accepting side of the peer protocol: checks the <see cref="PeerHandshake"/>, upgrades the connection, and serves
+/// its frames directly on Kestrel's pipes.
 /// </summary>
 sealed class PeerServer(PeerNetwork network, ILogger logger)
 {
-    static readonly TimeSpan IntroductionTimeMax = TimeSpan.FromSeconds(5);
-
     readonly Lock gate = new();
     readonly HashSet<(NodeId From, PeerChannel Channel, string Reason)> refusalsLogged = [];
     readonly LineRate refusals = new(TimeProvider.System);
-    readonly Dictionary<ConnectionContext, NodeId> accepted = [];
-    ImmutableSortedSet<NodeId> removedSeen = [];
-
-    /// <summary>Set before the port opens.</summary>
-    public Action<IReadOnlyList<Message>> Received { get; set; } = _ => { };
 
     public PeerQuestions? Questions { get; set; }
 
     public SnapshotInbox? Snapshots { get; set; }
 
-    /// <summary>Put in front of the port's HTTP.</summary>
-    public void Use(ListenOptions listen) => listen.Use(next => connection => ServeAsync(connection, next));
+    /// <summary>Whether the exception is a normal way for a peer connection to end.</summary>
+    public static bool EndsConnection(Exception exception) =>
+        exception is IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException;
 
-    /// <summary>Connections of members that were removed in the meantime are closed: they come again and are
-    /// told.</summary>
-    public void CloseRemoved(ClusterView cluster)
+    /// <summary>Handles a request for <see cref="PeerHandshake.Path"/>. Completes when the connection ends.</summary>
+    public async Task ServeAsync(HttpContext http)
     {
-        if (ReferenceEquals(cluster.Removed, removedSeen))
-            return;
-        removedSeen = cluster.Removed;
-        lock (gate)
+        var headers = http.Request.Headers;
+        var upgrade = http.Features.GetRequiredFeature<IHttpUpgradeFeature>();
+        if (!upgrade.IsUpgradableRequest || PeerHandshake.Parse(name => headers[name]) is not { } hello)
         {
-            foreach (var (connection, from) in accepted)
-            {
-                if (cluster.Removed.Contains(from))
-                    _ = AbortLaterAsync(connection);
-            }
-        }
-    }
-
-    /// <summary>The removed member may still have to hear that its removal is committed.</summary>
-    async Task AbortLaterAsync(ConnectionContext connection)
-    {
-        await Task.Delay(TimeSpan.FromSeconds(1), network.Time);
-        connection.Abort();
-    }
-
-    async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
-    {
-        if (!await SpeaksPeerProtocolAsync(connection))
-        {
-            await next(connection);
+            await PlainAnswer.WriteAsync(
+                http,
+                upgrade.IsUpgradableRequest ? StatusCodes.Status400BadRequest : StatusCodes.Status426UpgradeRequired,
+                PlainAnswer.Text,
+                "this path is for cluster members; a proxy must pass WebSocket upgrades and all request headers\n"
+            );
             return;
         }
-        try
-        {
-            await IntroduceAsync(connection);
-        }
-        catch (Exception e)
-            when (e
-                    is IOException
-                        or InvalidDataException
-                        or OperationCanceledException
-                        or ObjectDisposedException
-                        or ConnectionAbortedException
-            )
-        {
-            Log.PeerHungUp(logger, connection.RemoteEndPoint?.ToString() ?? "", e.Message);
-            if (e is InvalidDataException && WhoIs(connection) is { IsNone: false } from)
-                network.Lies.Tell(from, e.Message);
-        }
-        finally
-        {
-            lock (gate)
-                accepted.Remove(connection);
-        }
-    }
-
-    /// <summary>Nobody before the introduction: strangers may send anything.</summary>
-    NodeId WhoIs(ConnectionContext connection)
-    {
-        lock (gate)
-            return accepted.GetValueOrDefault(connection);
-    }
-
-    /// <summary>Looks at the first bytes and leaves them where they are.</summary>
-    static async Task<bool> SpeaksPeerProtocolAsync(ConnectionContext connection)
-    {
-        var input = connection.Transport.Input;
-        using var limit = new CancellationTokenSource(IntroductionTimeMax);
-        try
-        {
-            while (true)
-            {
-                var read = await input.ReadAsync(limit.Token);
-                var buffer = read.Buffer;
-                var enough = buffer.Length >= PeerHandshake.PrefixBytes;
-                var matches = Matches(buffer);
-                input.AdvanceTo(buffer.Start, matches && !enough ? buffer.End : buffer.Start);
-                if (enough || !matches || read.IsCompleted)
-                    return enough && matches;
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            connection.Abort();
-            return false;
-        }
-    }
-
-    static bool Matches(in ReadOnlySequence<byte> buffer)
-    {
-        Span<byte> start = stackalloc byte[PeerHandshake.Magic.Length];
-        var count = (int)Math.Min(buffer.Length, start.Length);
-        buffer.Slice(0, count).CopyTo(start);
-        return PeerHandshake.Magic.StartsWith(start[..count]);
-    }
-
-    async Task IntroduceAsync(ConnectionContext connection)
-    {
-        var (input, output) = (connection.Transport.Input, connection.Transport.Output);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
-        limit.CancelAfter(IntroductionTimeMax);
-        var prefix = await input.ReadAtLeastAsync(PeerHandshake.PrefixBytes, limit.Token);
-        var version = prefix.Buffer.Slice(PeerHandshake.Magic.Length).FirstSpan[0];
-        input.AdvanceTo(prefix.Buffer.GetPosition(PeerHandshake.PrefixBytes));
-        var hello = await PeerHandshake.ReceiveAsync(input.AsStream(leaveOpen: true), limit.Token);
-        var refusal = version == PeerHandshake.Version ? Judge(hello) : PeerRefusal.UnsupportedVersion;
-        await PeerHandshake.AnswerAsync(
-            output.AsStream(leaveOpen: true),
-            new(refusal, network.ClusterId, network.Self, network.Cluster.Incarnation),
-            limit.Token
-        );
+        var refusal =
+            headers[PeerHeaders.Protocol] == PeerHandshake.Protocol ? Judge(hello) : PeerRefusal.UnsupportedVersion;
+        var answer = new PeerAnswer(refusal, network.ClusterId, network.Self, network.Cluster.Incarnation);
+        foreach (var (name, value) in answer.Headers(headers[PeerHeaders.Key].ToString()))
+            http.Response.Headers[name] = value;
         if (refusal != PeerRefusal.Welcome)
         {
+            http.Response.StatusCode = StatusCodes.Status412PreconditionFailed;
             TurnAway(hello, refusal);
             return;
         }
-        limit.CancelAfter(Timeout.InfiniteTimeSpan);
-        connection.Features.Get<CountedConnections.Visit>()?.End();
-        lock (gate)
-            accepted[connection] = hello.From;
-        network.Meet(hello.From, hello.PeerUrls);
-        await ServeAsync(hello, input, output, connection.ConnectionClosed);
+        try
+        {
+            await upgrade.UpgradeAsync();
+            await ServeUpgradedAsync(http, hello);
+        }
+        catch (Exception e) when (EndsConnection(e))
+        {
+            network.ConnectionEnded(hello.From, e);
+            http.Abort();
+        }
     }
 
-    Task ServeAsync(PeerHandshake hello, PipeReader input, PipeWriter output, CancellationToken closed) =>
-        hello.Channel switch
+    /// <summary>Serves a connection of a kind other than messages, whichever member dialed it.</summary>
+    public Task ServeChannelAsync(
+        NodeId from,
+        PeerChannel channel,
+        PipeReader input,
+        PipeWriter output,
+        CancellationToken closed
+    ) =>
+        channel switch
         {
-            PeerChannel.Messages => new PeerInbox(network, hello, output, Received).RunAsync(input, closed),
             PeerChannel.Requests when Questions is { } questions => questions.ServeAsync(input, output, closed),
-            PeerChannel.Snapshot when Snapshots is { } snapshots => snapshots.ReceiveAsync(
-                hello.From,
-                input,
-                output,
-                closed
-            ),
+            PeerChannel.Snapshot when Snapshots is { } snapshots => snapshots.ReceiveAsync(from, input, output, closed),
             _ => Task.CompletedTask,
         };
+
+    async Task ServeUpgradedAsync(HttpContext http, PeerHandshake hello)
+    {
+        // The stream that the upgrade returns would add a copy of every message.
+        var transport = http.Features.GetRequiredFeature<IConnectionTransportFeature>().Transport;
+        await using var stream = new AcceptedStream(transport);
+        if (hello.DialBackNonce != 0)
+        {
+            if (network.DialBacks.TryComplete(hello, stream))
+                await stream.Disposed;
+            http.Abort();
+            return;
+        }
+        var link = network.Meet(hello.From, hello.PeerUrls);
+        using var closed = CancellationTokenSource.CreateLinkedTokenSource(
+            http.RequestAborted,
+            link?.Stopping ?? CancellationToken.None
+        );
+        if (hello.Channel != PeerChannel.Messages)
+        {
+            await ServeChannelAsync(hello.From, hello.Channel, transport.Input, transport.Output, closed.Token);
+            await closed.CancelAsync();
+            return;
+        }
+        var certificate = http.Connection.ClientCertificate;
+        using var connection = new PeerConnection(network, hello.From, transport.Input, stream);
+        await (
+            link?.ServeAcceptedAsync(connection, url => network.Tls.Proves(certificate, url), closed.Token)
+            ?? connection.RunAsync(() => { }, closed.Token)
+        );
+    }
 
     PeerRefusal Judge(PeerHandshake hello)
     {

@@ -22,7 +22,7 @@ static partial class Log
     public static partial void PeerNotReached(ILogger logger, string peerId, string reason);
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "a connection from a peer has ended")]
-    public static partial void PeerHungUp(ILogger logger, string address, string reason);
+    public static partial void PeerHungUp(ILogger logger, string peerId, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Error,

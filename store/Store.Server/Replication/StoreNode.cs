@@ -83,7 +83,9 @@ public sealed class StoreNode : IAsyncDisposable
     {
         get
         {
-            var live = Loop.View.LiveBytes;
+            // Never zero, as in etcd, whose empty database has pages in use: tools divide by this.
+            const long PageBytes = 4096;
+            var live = Math.Max(Loop.View.LiveBytes, PageBytes);
             return new(Math.Max(Volatile.Read(ref engine).AllocatedBytes, live), live);
         }
     }
@@ -171,7 +173,8 @@ public sealed class StoreNode : IAsyncDisposable
     {
         network.Reached = id => Loop.Post(replica => replica.ReportConnected(id));
         network.Unreachable = id => Loop.Post(replica => replica.ReportUnreachable(id));
-        network.Received = server.Received = Loop.Receive;
+        network.Received = Loop.Receive;
+        network.DialBacks.Serve = server.ServeChannelAsync;
         if (isNew)
             Guard();
         network.ToldRemoved = () => End(Removal);
@@ -193,7 +196,7 @@ public sealed class StoreNode : IAsyncDisposable
     void Guard()
     {
         var guard = new BootstrapGuard(options, network, tls.Dialing, Loop, Fail, stopping.Token);
-        network.Received = server.Received = guard.Receive;
+        network.Received = guard.Receive;
         Loop.LeadershipChanged += _ => guard.End();
     }
 
@@ -243,7 +246,6 @@ public sealed class StoreNode : IAsyncDisposable
     void Follow(StateView view)
     {
         flusher.Applied(view);
-        server.CloseRemoved(view.Cluster);
         news.Tell(view.Cluster);
         rights.Tell(view.Auth);
     }

@@ -12,8 +12,9 @@ sealed record PeerTls(TlsListening? Listening, TlsDialing Dialing)
     public static PeerTls Open(ServerOptions options, TimeProvider time, ILogger logger)
     {
         RequireOwn(options.PeerLocalAddress);
+        var proxies = ForwardProxies.Read(Environment.GetEnvironmentVariable);
         if (!options.PeerTls.IsConfigured)
-            return new(null, new(null, options.PeerLocalAddress, logger));
+            return new(null, new(null, options.PeerLocalAddress, logger) { Proxies = proxies });
         foreach (var url in options.ListenPeerUrls.Where(url => url.Scheme == "http"))
             Log.CertificatesUnused(
                 logger,
@@ -24,7 +25,7 @@ sealed record PeerTls(TlsListening? Listening, TlsDialing Dialing)
             time,
             logger
         );
-        return new(new(keyring, "peer", logger), new(keyring, options.PeerLocalAddress, logger));
+        return new(new(keyring, "peer", logger), new(keyring, options.PeerLocalAddress, logger) { Proxies = proxies });
     }
 
     /// <summary>A member behind a translated address would otherwise reach nobody, and say so without end.</summary>

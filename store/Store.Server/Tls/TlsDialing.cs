@@ -8,20 +8,20 @@ using Store.Trust;
 
 namespace Store.Server;
 
-/// <summary>Connections that this member opens to others, and TLS on them: shows its certificate and checks theirs,
-/// both as they are on disk now.</summary>
-/// <param name="keyring">Null: no certificate of its own, and the system's authorities.</param>
-/// <param name="from">The address they come from; null is the system's choice.</param>
+/// <summary>Opens HTTP connections to other members, through a forward proxy if the environment names one. With TLS it
+/// presents this member's certificate and verifies the peer's, using the files as they are on disk now.</summary>
+/// <param name="keyring">Null: no certificate of its own, and the system's CAs.</param>
+/// <param name="from">The source address; null lets the system choose.</param>
 sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
 {
     readonly Lock gate = new();
     readonly Dictionary<string, string> complaints = new(StringComparer.Ordinal);
 
-    /// <summary>Without TLS yet.</summary>
-    public async Task<NetworkStream> ConnectAsync(Uri url, CancellationToken cancellationToken)
+    public ForwardProxies Proxies { get; init; } = ForwardProxies.None;
+
+    /// <summary>Opens a TCP connection from the configured source address.</summary>
+    public async Task<NetworkStream> ConnectAsync(DnsEndPoint to, CancellationToken cancellationToken)
     {
-        if (UnixSockets.EndPointOf(url) is { } file)
-            return await ConnectAsync(file, cancellationToken);
         var socket = from is null
             ? new Socket(SocketType.Stream, ProtocolType.Tcp)
             : new Socket(from.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -30,7 +30,7 @@ sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
             socket.NoDelay = true;
             if (from is not null)
                 socket.Bind(new IPEndPoint(from, 0));
-            await socket.ConnectAsync(url.Host, url.Port, cancellationToken);
+            await socket.ConnectAsync(to.Host.Trim('[', ']'), to.Port, cancellationToken);
             return new(socket, ownsSocket: true);
         }
         catch
@@ -40,7 +40,7 @@ sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
         }
     }
 
-    static async Task<NetworkStream> ConnectAsync(EndPoint file, CancellationToken cancellationToken)
+    static async Task<NetworkStream> ConnectToFileAsync(EndPoint file, CancellationToken cancellationToken)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
@@ -55,55 +55,106 @@ sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
         }
     }
 
-    /// <exception cref="IOException">The other side cannot be trusted, or does not trust this one.</exception>
-    public async Task<Stream> SecureAsync(Stream connection, Uri url, CancellationToken cancellationToken)
+    /// <summary>A handler for requests to one member. Create one for each connection: it keeps the certificates that
+    /// were current when it was created.</summary>
+    public SocketsHttpHandler HttpHandler(Uri url) => HttpHandler(url, reason => Rejected(url, reason));
+
+    /// <summary>Sends one request on a new connection, without retries, and logs TLS failures.</summary>
+    /// <returns>The response, and the socket if neither TLS nor a tunnel is on top of it.</returns>
+    /// <exception cref="IOException">There was no response.</exception>
+    public async Task<(HttpResponseMessage Response, Socket? Socket)> SendOnceAsync(
+        Uri url,
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
     {
-        var tls = new SslStream(connection, leaveInnerStreamOpen: false);
+        Stream? established = null;
         string? refusal = null;
+        using var handler = HttpHandler(url, reason => refusal = reason);
+        var connect = handler.ConnectCallback!;
+        // The handler would retry when a connection ends without a response, and so defeat the caller's backoff.
+        handler.ConnectCallback = (context, token) =>
+            established is null ? connect(context, token) : throw new IOException("closed without a response");
+        handler.PlaintextStreamFilter = (context, _) =>
+        {
+            if (context.InitialRequestMessage == request)
+                established = context.PlaintextStream;
+            return ValueTask.FromResult(context.PlaintextStream);
+        };
+        using var client = new HttpMessageInvoker(handler, disposeHandler: false);
         try
         {
-            await tls.AuthenticateAsClientAsync(OptionsFor(url, reason => refusal = reason), cancellationToken);
-            return tls;
+            var response = await client.SendAsync(request, cancellationToken);
+            lock (gate)
+                complaints.Remove(url.Authority);
+            return (response, (established as NetworkStream)?.Socket);
         }
-        catch (Exception exception)
+        catch (HttpRequestException exception)
         {
-            await tls.DisposeAsync();
-            if (exception is not AuthenticationException)
-                throw;
-            if (refusal is not null)
-                Rejected(url, refusal);
-            else
-                RefusedBy(url, exception.Message);
-            throw new IOException($"TLS handshake with {url.Authority}: {refusal ?? exception.Message}", exception);
+            throw new IOException(Explain(url, exception, refusal, established), exception);
         }
     }
 
     /// <summary>
-    /// For HTTP to one member, whatever the request's own URL says; a new one for each connection, or it would keep to
-    /// the files of its first.
+    /// Whether a peer that connected with this certificate is authenticated as strongly as if this member had dialed
+    /// the URL. The listener has already checked the CA, revocation, the allowed names and the source address.
     /// </summary>
-    public SocketsHttpHandler HttpHandler(Uri url) =>
-        new()
-        {
-            SslOptions = OptionsFor(url, reason => Rejected(url, reason)),
-            UseProxy = false,
-            ConnectCallback = async (_, cancellationToken) => await ConnectAsync(url, cancellationToken),
-        };
-
-    /// <summary>In TLS 1.3 a certificate is refused after the handshake, and all that comes is the end of the
-    /// connection.</summary>
-    public void EndedUnanswered(Uri url) =>
-        RefusedBy(
-            url,
-            "it ended the connection right after the TLS handshake; most likely it does not accept this"
-                + " member's certificate, and its log says why"
-        );
-
-    /// <summary>From here on a complaint is news again.</summary>
-    public void Accepted(Uri url)
+    /// <param name="certificate">Null if the listener did not require one.</param>
+    public bool Proves(X509Certificate2? certificate, string peerUrl)
     {
-        lock (gate)
-            complaints.Remove(url.Authority);
+        if (!Uri.TryCreate(peerUrl, UriKind.Absolute, out var url))
+            return false;
+        if (url.Scheme is "http" or "unix" || keyring is { Options.SelfSigned: true })
+            return true;
+        if (certificate is null || keyring is null)
+            return false;
+        // With these options, the certificates that members dial with are not expected to name their hosts.
+        return keyring.Options is { SkipClientSanVerification: true } or { DialCertFile.Length: > 0 }
+            || UnixSockets.IsUnix(url)
+            || (Uri.CheckHostName(url.IdnHost) != UriHostNameType.Unknown && certificate.MatchesHostname(url.IdnHost));
+    }
+
+    SocketsHttpHandler HttpHandler(Uri url, Action<string> reject)
+    {
+        var proxy = Proxies.For(url);
+        return new()
+        {
+            SslOptions = OptionsFor(url, reject),
+            UseProxy = proxy is not null,
+            Proxy = proxy,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+            ActivityHeadersPropagator = null,
+            MaxResponseDrainSize = 0,
+            ConnectTimeout = TlsListening.HandshakeTimeMax,
+            ConnectCallback = async (context, cancellationToken) =>
+                UnixSockets.EndPointOf(url) is { } file
+                    ? await ConnectToFileAsync(file, cancellationToken)
+                    : await ConnectAsync(context.DnsEndPoint, cancellationToken),
+        };
+    }
+
+    string Explain(Uri url, HttpRequestException failure, string? refusal, Stream? established)
+    {
+        var cause = failure.GetBaseException().Message;
+        if (refusal is not null)
+        {
+            Rejected(url, refusal);
+            return $"TLS handshake with {url.Authority}: {refusal}";
+        }
+        // A member rejects a certificate after the handshake and cannot send an alert then. The words are etcd's.
+        if (established is SslStream)
+            return RefusedBy(
+                url,
+                "remote error: tls: bad certificate (assumed, because the peer closed the connection right after the"
+                    + " TLS handshake; its log has the reason)"
+            );
+        if (failure.InnerException is AuthenticationException)
+            return $"TLS handshake with {url.Authority}: {RefusedBy(url, cause)}";
+        return Proxies.For(url) is { Address: { } proxy }
+            ? $"through the proxy {proxy.Authority}: {cause.TrimEnd('.')}; it must allow CONNECT to {url.Authority},"
+                + " or NO_PROXY must list the member"
+            : cause;
     }
 
     SslClientAuthenticationOptions OptionsFor(Uri url, Action<string> reject)
@@ -151,10 +202,11 @@ sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
             Log.ConnectionRejected(logger, "peer", url.Authority, "", reason, unsaid: 0);
     }
 
-    void RefusedBy(Uri url, string reason)
+    string RefusedBy(Uri url, string reason)
     {
         if (IsNews(url, reason))
             Log.PeerRefused(logger, url.Authority, reason);
+        return reason;
     }
 
     /// <summary>Attempts are repeated for as long as it takes; the line is not.</summary>

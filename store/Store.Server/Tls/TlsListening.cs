@@ -20,7 +20,6 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
     /// <summary>Whoever has not shaken hands by then is cut off (GHSA-6vch-q96h-7gc3).</summary>
     public static readonly TimeSpan HandshakeTimeMax = TimeSpan.FromSeconds(5);
 
-    readonly HandshakeTurns turns = new(2 * Environment.ProcessorCount, TimeProvider.System);
     readonly LineRate rejections = new(TimeProvider.System);
     readonly LineRate abandonments = new(TimeProvider.System);
 
@@ -75,31 +74,13 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
     async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var handshake = connection.Features.Get<Handshake>()!;
-        handshake.Turn?.End();
+        connection.Features.GetRequiredFeature<ConnectionSlot>().EndTurn();
         handshake.Refusal = await AddressRefusalAsync(connection);
         if (handshake.Refusal is not null)
             return;
         handshake.Done = true;
-        if (await SpeaksAsync(connection))
+        if (await FirstBytes.AnyAsync(connection))
             await next(connection);
-    }
-
-    /// <summary>As in clear: whoever says nothing at all is not waited for. Leaves every byte in the pipe, and the next
-    /// read returns at once.</summary>
-    static async Task<bool> SpeaksAsync(ConnectionContext connection)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
-        limit.CancelAfter(SharedPort.RecognitionTimeMax);
-        try
-        {
-            var read = await connection.Transport.Input.ReadAsync(limit.Token);
-            connection.Transport.Input.AdvanceTo(read.Buffer.Start);
-            return !read.Buffer.IsEmpty;
-        }
-        catch (Exception exception) when (exception is OperationCanceledException or IOException)
-        {
-            return false;
-        }
     }
 
     /// <summary>Peers only: clients come from anywhere.</summary>
@@ -128,10 +109,13 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
     {
         var handshake = new Handshake();
         connection.Features.Set(handshake);
+        var slot = connection.Features.GetRequiredFeature<ConnectionSlot>();
         var started = Stopwatch.GetTimestamp();
-        if (await MayBeginAsync(connection, handshake))
-            await next(connection);
-        handshake.Turn?.End();
+        if (await HasClientHelloAsync(connection, handshake) && await slot.AdmitAsync(ConnectionLimit.TlsBytes))
+        {
+            started = Stopwatch.GetTimestamp();
+            await StartHandshake(connection, slot, next);
+        }
         if (handshake.Done)
             return;
         var address = connection.RemoteEndPoint?.ToString() ?? "";
@@ -158,14 +142,27 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
         );
     }
 
-    async Task<bool> MayBeginAsync(ConnectionContext connection, Handshake handshake)
+    /// <summary>The ClientHello is buffered, so the signature is computed before <paramref name="next"/> returns. The
+    /// turn ends there: a client that is distant or slow on purpose holds up no other.</summary>
+    static Task StartHandshake(ConnectionContext connection, ConnectionSlot slot, ConnectionDelegate next)
+    {
+        try
+        {
+            return next(connection);
+        }
+        finally
+        {
+            slot.EndTurn();
+        }
+    }
+
+    static async Task<bool> HasClientHelloAsync(ConnectionContext connection, Handshake handshake)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
         limit.CancelAfter(HandshakeTimeMax);
         try
         {
-            handshake.Turn = await turns.TakeAsync(connection, limit.Token);
-            return handshake.Turn is not null;
+            return await FirstBytes.ClientHelloAsync(connection.Transport.Input, limit.Token);
         }
         catch (OperationCanceledException)
         {
@@ -182,8 +179,6 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
     /// <summary>How far a connection came.</summary>
     sealed class Handshake
     {
-        public HandshakeTurns.Turn? Turn { get; set; }
-
         public bool Done { get; set; }
 
         /// <summary>It was cut off before it began.</summary>

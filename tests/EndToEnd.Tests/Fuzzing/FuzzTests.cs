@@ -146,7 +146,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
                 byte[][] greetings =
                 [
                     RawConnection.Preface.ToArray(),
-                    "SCPEER\0\u0001"u8.ToArray(),
+                    "GET /raft/connect HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\n"u8.ToArray(),
                     "GET / HTTP/1.1\r\n"u8.ToArray(),
                     [0x16, 0x03, 0x01, 0x02, 0x00, 0x01],
                 ];
@@ -180,7 +180,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
                     );
                     slow.Add(connection);
                     if (n % 3 == 0)
-                        await connection.TrySendAsync("SCPEER"u8.ToArray().AsMemory(0, random.Next(6)), Cancellation);
+                        await connection.TrySendAsync("GET /r"u8.ToArray().AsMemory(0, random.Next(6)), Cancellation);
                     else
                         await connection.TrySendAsync(
                             RawConnection.Preface[..random.Next(RawConnection.Preface.Length)].ToArray(),

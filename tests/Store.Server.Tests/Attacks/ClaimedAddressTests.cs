@@ -67,13 +67,13 @@ public sealed class ClaimedAddressTests
         {
             using var caller = await trap.AcceptTcpClientAsync(Cancellation);
             var wire = caller.GetStream();
-            await wire.ReadExactlyAsync(new byte[PeerHandshake.PrefixBytes], Cancellation);
-            await PeerHandshake.ReceiveAsync(wire, Cancellation);
-            await PeerHandshake.AnswerAsync(
-                wire,
-                new(PeerRefusal.RemovedMember, self.ClusterId, stranger, 0),
-                Cancellation
-            );
+            using var request = new StreamReader(wire);
+            while (await request.ReadLineAsync(Cancellation) is { Length: > 0 }) { }
+            var headers = new PeerAnswer(PeerRefusal.RemovedMember, self.ClusterId, stranger, 0)
+                .Headers("")
+                .Select(header => $"{header.Name}: {header.Value}\r\n");
+            var response = $"HTTP/1.1 412 Precondition Failed\r\nContent-Length: 0\r\n{string.Concat(headers)}\r\n";
+            await wire.WriteAsync(GuardedStore.Text(response).Memory, Cancellation);
         }
 
         Assert.False(cluster[0].Ended.IsCompleted);

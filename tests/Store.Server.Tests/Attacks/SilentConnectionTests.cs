@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Grpc.Net.Client;
 using LocalCluster;
-using Microsoft.AspNetCore.Connections;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -13,7 +12,9 @@ namespace Store.Server.Tests;
 [Trait("Length", "Long")]
 public sealed class SilentConnectionTests : IDisposable
 {
-    const int Many = CountedConnections.SilentMax + 200;
+    /// <summary>The smallest budget that a member accepts.</summary>
+    static readonly MemoryBudget Memory = new(MemoryBudget.LeastBytes);
+    static readonly string Budget = $"--memory-budget={Memory.Bytes}";
 
     readonly TestAuthority authority = new("authority");
     readonly CertificateFolder files = new();
@@ -28,15 +29,18 @@ public sealed class SilentConnectionTests : IDisposable
     [InlineData(true)]
     public async Task Whoever_opens_connections_without_end_and_says_nothing_keeps_no_client_out(bool secured)
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, secured ? files.Flags("server") : []);
-        for (var i = 0; i < Many; i++)
+        await using var store = await StoreUnderTest.StartAsync(
+            Token,
+            [Budget, .. secured ? files.Flags("server") : []]
+        );
+        for (var i = 0; i < Memory.Connections / 4 / ConnectionLimit.PendingBytes + 100; i++)
             open.Add(await ConnectAsync(store.ClientPort));
         using var http = TlsClientTests.Http(null);
         Assert.Contains("true", await http.GetStringAsync(store.Url + "/health", Token), StringComparison.Ordinal);
         // Closed long before their time is up, the oldest first.
         Assert.Equal(0, await EndAsync(open[0]).WaitAsync(TimeSpan.FromSeconds(5), Token));
-        Assert.Contains(
-            "storecluster_silent_connections_closed_total",
+        Assert.DoesNotContain(
+            "storecluster_connections_evicted_total 0",
             await http.GetStringAsync(store.Url + "/metrics", Token),
             StringComparison.Ordinal
         );
@@ -45,26 +49,12 @@ public sealed class SilentConnectionTests : IDisposable
     [Fact]
     public async Task Whoever_asks_once_on_each_and_is_silent_then_keeps_no_thousands_open_but_watchers_do()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--memory-budget=134217728");
+        await using var store = await StoreUnderTest.StartAsync(Token, Budget);
         using var channel = GrpcChannel.ForAddress(store.Url);
         using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: Token);
         await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = GuardedStore.Text("a") } }, Token);
         Assert.True(await watch.ResponseStream.MoveNext(Token));
-        for (var i = 0; i < Many; i++)
-        {
-            open.Add(await ConnectAsync(store.ClientPort));
-            await AskAsync(open[^1]);
-        }
-        var first = EndAsync(open[0]);
-        // Nobody is idle at once.
-        for (var last = open[^1]; !first.IsCompleted; await Task.WhenAny(first, Task.Delay(500, Token)))
-        {
-            await AskAsync(last);
-            using var next = await ConnectAsync(store.ClientPort);
-            await AskAsync(next);
-        }
-        Assert.Equal(0, await first);
-        await AskAsync(open[^1]);
+        await OpenUntilOneIsClosedAsync(store.ClientPort, "GET /version HTTP/1.1\r\nHost: store\r\n\r\n");
         await new KV.KVClient(channel).PutAsync(new() { Key = GuardedStore.Text("a") }, cancellationToken: Token);
         Assert.True(await watch.ResponseStream.MoveNext(Token));
     }
@@ -77,30 +67,14 @@ public sealed class SilentConnectionTests : IDisposable
     {
         var peers = $"http://127.0.0.1:{Ports.Take()}";
         await using var store = await GuardedStore.StartAsync(
-            "--memory-budget=134217728",
+            Budget,
             "--listen-peer-urls=" + peers,
             "--initial-advertise-peer-urls=" + peers
         );
         var (port, request) = asMember
             ? (new Uri(peers).Port, "GET /health HTTP/1.1\r\nHost: store\r\n\r\n")
             : (store.Process.ClientPort, Chunked("/v3/watch", """{"create_request":{"key":"YQ=="}}"""));
-        for (var i = 0; i < Many; i++)
-            await OpenAsync();
-        var first = ClosedAsync(open[0]);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        patience.CancelAfter(TimeSpan.FromSeconds(30));
-        // Nobody is idle at once.
-        for (; !first.IsCompleted; await Task.WhenAny(first, Task.Delay(500, Token)))
-        {
-            patience.Token.ThrowIfCancellationRequested();
-            await OpenAsync();
-        }
-
-        async Task OpenAsync()
-        {
-            open.Add(await ConnectAsync(port));
-            await AskAsync(open[^1], request);
-        }
+        await OpenUntilOneIsClosedAsync(port, request);
 
         static string Chunked(string path, string body) =>
             $"POST {path} HTTP/1.1\r\nHost: store\r\nTransfer-Encoding: chunked\r\n\r\n{body.Length:x}\r\n{body}\r\n";
@@ -119,33 +93,18 @@ public sealed class SilentConnectionTests : IDisposable
         );
     }
 
-    [Fact]
-    public void The_oldest_of_the_address_that_has_most_goes_and_who_has_spoken_stays()
+    /// <summary>Every connection is served, the last ones in place of idle ones.</summary>
+    async Task OpenUntilOneIsClosedAsync(int port, string request)
     {
-        var list = CountedConnections.Silent(most: 4);
-        var honest = new Connection("10.0.0.1");
-        list.Enter(honest);
-        var spoken = new Connection("10.0.0.2");
-        list.Enter(spoken).End();
-        Connection[] many = [.. Enumerable.Range(0, 5).Select(_ => new Connection("10.0.0.2"))];
-        foreach (var connection in many)
-            list.Enter(connection);
-        Assert.Equal([true, true, false, false, false], many.Select(connection => connection.IsAborted));
-        Assert.False(honest.IsAborted);
-        Assert.False(spoken.IsAborted);
-    }
-
-    [Fact]
-    public void All_addresses_of_an_IPv6_network_are_one()
-    {
-        var list = CountedConnections.Silent(most: 2);
-        var honest = new Connection("2001:db8:1::1");
-        list.Enter(honest);
-        Connection[] many = [new("2001:db8:2::1"), new("2001:db8:2::2"), new("2001:db8:2::3")];
-        foreach (var connection in many)
-            list.Enter(connection);
-        Assert.Equal([true, true, false], many.Select(connection => connection.IsAborted));
-        Assert.False(honest.IsAborted);
+        var closed = new TaskCompletionSource();
+        while (!closed.Task.IsCompleted)
+        {
+            Assert.InRange(open.Count, 0, Memory.Connections / ConnectionLimit.PlaintextBytes);
+            var client = await ConnectAsync(port);
+            open.Add(client);
+            await AskAsync(client, request);
+            _ = ClosedAsync(client).ContinueWith(_ => closed.TrySetResult(), TaskScheduler.Default);
+        }
     }
 
     static async Task<TcpClient> ConnectAsync(int port)
@@ -155,7 +114,7 @@ public sealed class SilentConnectionTests : IDisposable
         return client;
     }
 
-    static async Task AskAsync(TcpClient client, string request = "GET /version HTTP/1.1\r\nHost: store\r\n\r\n")
+    static async Task AskAsync(TcpClient client, string request)
     {
         await client.GetStream().WriteAsync(GuardedStore.Text(request).Memory, Token);
         Assert.NotEqual(0, await client.GetStream().ReadAsync(new byte[4096], Token));
@@ -185,15 +144,6 @@ public sealed class SilentConnectionTests : IDisposable
         {
             // Reset.
         }
-    }
-
-    sealed class Connection : DefaultConnectionContext
-    {
-        public Connection(string from) => RemoteEndPoint = new IPEndPoint(IPAddress.Parse(from), 1);
-
-        public bool IsAborted { get; private set; }
-
-        public override void Abort(ConnectionAbortedException abortReason) => IsAborted = true;
     }
 
     public void Dispose()

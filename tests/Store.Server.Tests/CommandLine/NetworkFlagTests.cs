@@ -90,7 +90,10 @@ public sealed class NetworkFlagTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var dialing = new TlsDialing(null, IPAddress.Parse("127.0.0.2"), NullLogger.Instance);
-        await using var stream = await dialing.ConnectAsync(new($"http://{listener.LocalEndpoint}"), Token);
+        await using var stream = await dialing.ConnectAsync(
+            new("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port),
+            Token
+        );
         using var accepted = await listener.AcceptSocketAsync(Token);
         Assert.Equal("127.0.0.2", ((IPEndPoint)accepted.RemoteEndPoint!).Address.ToString());
     }

@@ -90,7 +90,7 @@ public sealed class BusyLoopTests
         static ByteString Key(int number) => ByteString.CopyFromUtf8($"k{number}");
     }
 
-    /// <summary>The test is the leader. The member has no link to it, and answers on the leader's connection.</summary>
+    /// <summary>The test is the leader. The member cannot dial it, and responds on the leader's connection.</summary>
     [Fact]
     public async Task A_follower_answers_its_leader_while_one_apply_holds_its_loop()
     {
@@ -103,8 +103,9 @@ public sealed class BusyLoopTests
         member.Loop.Receive([new Message.AppendEntries(leader, self, term, last, new(1), last, [])]);
         await UntilAsync(() => member.Loop.Status.Leader == leader, "the member follows");
         var answers = new Pipe();
-        var hello = new PeerHandshake(PeerChannel.Messages, member.Identity.ClusterId, leader, self, []);
-        member.Network.Attach(leader, new(member.Network, hello, answers.Writer, _ => { }));
+        using var connection = new PeerConnection(member.Network, leader, new Pipe().Reader, answers.Writer.AsStream());
+        var link = member.Network.Meet(leader, [cluster.Url(1)])!;
+        _ = link.ServeAcceptedAsync(connection, _ => true, link.Stopping);
 
         // Time passes only within the apply. The timers run on the loop's thread then, so no turn comes between.
         member.Engine.Writing = () => time.Advance(3 * NodeOptions.Loop(member.Options).TickInterval);
@@ -112,11 +113,11 @@ public sealed class BusyLoopTests
         member.Loop.Receive([new Message.AppendEntries(leader, self, term, last, new(1), entry.Index, [entry])]);
         await UntilAsync(() => member.Loop.Status.Applied == entry.Index, "the entry is applied");
 
-        await answers.Writer.CompleteAsync();
-        var sent = await PeerFrames
-            .EnumerateAsync(answers.Reader, Cancellation)
-            .Select(frame => MessageCodec.Read(frame.Type, frame.Payload, self, leader))
-            .ToListAsync(Cancellation);
-        Assert.Contains(new Message.HeartbeatReply(self, leader, term, 0), sent);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        patience.CancelAfter(WaitMax);
+        var sent = PeerFrames
+            .EnumerateAsync(answers.Reader, patience.Token)
+            .Select(frame => MessageCodec.Read(frame.Type, frame.Payload, self, leader));
+        Assert.True(await sent.ContainsAsync(new Message.HeartbeatReply(self, leader, term, 0), null, patience.Token));
     }
 }

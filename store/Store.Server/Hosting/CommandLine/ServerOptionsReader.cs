@@ -110,9 +110,23 @@ static class ServerOptionsReader
             Memory = memory,
             ReadResponseBytesMax = MemoryFlags.Answers(flags, memory),
         };
+        RequireV2Stage(flags);
         if (flags.Boolean("enable-v2") || flags.Text("experimental-enable-v2v3").Length > 0)
             flags.Notice("--enable-v2: there is no v2 API here, and /v2/ answers 404; clients need the v3 API");
         return options with { DefaultHost = host.IsValueCreated ? host.Value : null, Notices = [.. flags.Notices] };
+    }
+
+    /// <summary>The stage changes nothing, but "not-yet" asks for the v2 store, which etcd has rejected since 3.6. As
+    /// there, the value in a configuration file is not checked.</summary>
+    static void RequireV2Stage(FlagValues flags)
+    {
+        string[] stages = ["write-only", "write-only-skip-check", "write-only-drop-data", "gone"];
+        var stage = flags.Text("v2-deprecation");
+        if (!flags.FromFile && !stages.Contains(stage, StringComparer.Ordinal))
+            throw new FlagException(
+                $"invalid value \"{stage}\" for flag -v2-deprecation: there is no v2 store; remove the flag, or use"
+                    + $" one of {string.Join(", ", stages)}"
+            );
     }
 
     internal static string OneOf(FlagValues flags, string name, params ReadOnlySpan<string> allowed)

@@ -99,9 +99,8 @@ sealed class ClientServer : IAsyncDisposable
             kestrel.AddServerHeader = false;
             kestrel.AllowAlternateSchemes = true;
             kestrel.Limits.Http2.MaxStreamsPerConnection = streamsMax;
-            var idle = IdleConnections.Within(options.Memory);
             foreach (var port in ports.Metrics)
-                Listen(kestrel, port, tls, Listener.Metrics, idle);
+                Listen(kestrel, port, tls, Listener.Metrics);
         });
         builder.Services.AddRoutingCore();
         var application = builder.Build();
@@ -127,7 +126,8 @@ sealed class ClientServer : IAsyncDisposable
     {
         kestrel.AddServerHeader = false;
         kestrel.AllowAlternateSchemes = true;
-        kestrel.RequestHeaderEncodingSelector = ClientApiVersion.EncodingOf;
+        kestrel.RequestHeaderEncodingSelector = static header =>
+            AuthorityEncoding.Of(header) ?? ClientApiVersion.EncodingOf(header);
         var limits = kestrel.Limits;
         limits.MinRequestBodyDataRate = null;
         limits.MinResponseDataRate = null;
@@ -145,14 +145,13 @@ sealed class ClientServer : IAsyncDisposable
         limits.Http2.KeepAlivePingDelay = options.KeepAliveInterval;
         limits.Http2.KeepAlivePingTimeout = options.KeepAliveTimeout;
         var clients = new Clients(sharing.Requests, TimeProvider.System);
-        var idle = IdleConnections.Within(options.Memory);
         Listener Open(Listener listener) => options.ServesProfiles ? listener.WithDebugPages() : listener;
         foreach (var port in ports.Clients)
-            Listen(kestrel, port, tls, ports.Http is [] ? Open(Listener.Clients) : Listener.GrpcClients, idle, clients);
+            Listen(kestrel, port, tls, ports.Http is [] ? Open(Listener.Clients) : Listener.GrpcClients, clients);
         foreach (var port in ports.Http)
-            Listen(kestrel, port, tls, Open(Listener.HttpClients), idle, clients);
+            Listen(kestrel, port, tls, Open(Listener.HttpClients), clients);
         if (ports.Debug is { } debug)
-            Listen(kestrel, debug, tls, Listener.Debug, idle);
+            Listen(kestrel, debug, tls, Listener.Debug);
     }
 
     static void Listen(
@@ -160,7 +159,6 @@ sealed class ClientServer : IAsyncDisposable
         SharedPort port,
         TlsListening? tls,
         Listener listener,
-        IdleConnections idle,
         Clients? clients = null
     )
     {
@@ -175,23 +173,11 @@ sealed class ClientServer : IAsyncDisposable
                 };
                 if (protocol == ClientProtocol.Tls)
                     tls!.Use(listen);
+                else
+                    FirstBytes.AdmitPlaintext(listen);
                 clients?.Know(listen);
-                listener.Mark(listen, idle);
-                if (!listener.Services.IsEmpty)
-                    RepairAuthority(listen);
+                listener.Mark(listen);
             });
-    }
-
-    static void RepairAuthority(ListenOptions listen)
-    {
-        listen.Use(next =>
-            connection =>
-            {
-                if (SpeaksHttp2(listen, connection))
-                    connection.Transport = new RepairedTransport(connection.Transport);
-                return next(connection);
-            }
-        );
     }
 
     /// <summary>In clear the preface has told the protocol before.</summary>

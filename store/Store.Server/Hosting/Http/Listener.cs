@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using Grpc.Core;
-using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Store.Server;
@@ -55,10 +55,9 @@ sealed class Listener
     /// <summary>Open to everybody who reaches it: probes and Prometheus have no certificates.</summary>
     public static readonly Listener Metrics = new("listen-metrics-urls", Probes, [], hasGateway: false);
 
-    /// <summary>Beside the protocol of members (<see cref="PeerServer"/>).</summary>
     public static readonly Listener Peers = new(
         "listen-peer-urls",
-        ["/members", "/version", "/health", "/raft/probing", "/downgrade/enabled"],
+        [PeerHandshake.Path, "/members", "/version", "/health", "/raft/probing", "/downgrade/enabled"],
         [],
         hasGateway: false
     );
@@ -98,25 +97,27 @@ sealed class Listener
         Paths.IsEmpty ? this : new(Flag, [.. Paths, .. DebugPages.Guarded], Services, HasGateway);
 
     /// <summary>Marks the listener's connections; a connection without a mark is served nothing.</summary>
-    public void Mark(ListenOptions listen, IdleConnections idle) =>
+    public void Mark(ListenOptions listen) =>
         listen.Use(next =>
             connection =>
             {
-                connection.Features.Set(new Visitor(this, connection, idle));
+                connection.Features.Set(
+                    new Visitor(this, connection.Features.GetRequiredFeature<ConnectionSlot>().Use)
+                );
                 connection.Features.Set(new MetricsPage.Reader());
                 return next(connection);
             }
         );
 
-    /// <summary>The connection of this request has asked for something.</summary>
-    public static void Hear(HttpContext http) => http.Features.Get<Visitor>()?.Speak();
+    /// <summary>Middleware that marks the connection as in use while the request runs.</summary>
+    public static Task CountAsync(HttpContext http, RequestDelegate next) =>
+        http.Features.GetRequiredFeature<Visitor>().Use.ServeAsync(http, next);
 
     /// <summary>The first middleware of the client side.</summary>
     /// <param name="door">Has a word on every path of plain HTTP, also on those that are not there.</param>
     public static Task InvokeAsync(HttpContext http, RequestDelegate next, HttpDoor door)
     {
         var visitor = http.Features.Get<Visitor>();
-        visitor?.Speak();
         if (visitor is null || !visitor.Listener.Serves(http.Request))
             return RefuseAsync(http, visitor?.Listener, door);
         // Calls of gRPC count where they are served: they must not cost more for it.
@@ -158,20 +159,5 @@ sealed class Listener
     }
 
     /// <summary>One connection, and where it came in.</summary>
-    sealed class Visitor(Listener listener, ConnectionContext connection, IdleConnections idle)
-    {
-        CountedConnections.Visit? silent = connection.Features.Get<CountedConnections.Visit>();
-
-        public Listener Listener => listener;
-
-        public ConnectionUse Use { get; } = connection.Features.Get<ConnectedClient>()?.Use ?? new();
-
-        public void Speak()
-        {
-            if (silent is null || Interlocked.Exchange(ref silent, null) is not { } visit)
-                return;
-            visit.End();
-            idle.Enter(connection, Use);
-        }
-    }
+    sealed record Visitor(Listener Listener, ConnectionUse Use);
 }

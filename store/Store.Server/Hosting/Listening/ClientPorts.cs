@@ -23,8 +23,11 @@ sealed class ClientPorts : IAsyncDisposable
     readonly TimeProvider time;
     readonly ILogger logger;
 
-    ClientPorts(SocketTransportFactory sockets, TimeProvider time, ILogger logger) =>
-        (this.sockets, this.time, this.logger) = (sockets, time, logger);
+    /// <summary>Of the metrics ports and the debug socket.</summary>
+    readonly ConnectionLimit operations;
+
+    ClientPorts(SocketTransportFactory sockets, ConnectionLimit operations, TimeProvider time, ILogger logger) =>
+        (this.sockets, this.operations, this.time, this.logger) = (sockets, operations, time, logger);
 
     public IReadOnlyList<SharedPort> Clients => clients;
 
@@ -46,12 +49,13 @@ sealed class ClientPorts : IAsyncDisposable
     {
         var sockets = Sockets(logging, options.ReusesPorts);
         var logger = logging.CreateLogger("Store.Listener");
-        var ports = new ClientPorts(sockets, time, logger);
+        var ports = new ClientPorts(sockets, ConnectionLimit.ForOperations(options.Memory, time, logger), time, logger);
+        var clientLimit = ConnectionLimit.ForClients(options.Memory, time, logger);
         try
         {
-            await BindAllAsync("listen-client-urls", options.ListenClientUrls, ports.clients);
-            await BindAllAsync("listen-client-http-urls", options.ListenClientHttpUrls, ports.http);
-            await BindAllAsync("listen-metrics-urls", options.ListenMetricsUrls, ports.metrics);
+            await BindAllAsync("listen-client-urls", options.ListenClientUrls, ports.clients, clientLimit);
+            await BindAllAsync("listen-client-http-urls", options.ListenClientHttpUrls, ports.http, clientLimit);
+            await BindAllAsync("listen-metrics-urls", options.ListenMetricsUrls, ports.metrics, ports.operations);
             return ports;
         }
         catch
@@ -60,7 +64,7 @@ sealed class ClientPorts : IAsyncDisposable
             throw;
         }
 
-        async Task BindAllAsync(string flag, ImmutableArray<Uri> urls, List<SharedPort> bound)
+        async Task BindAllAsync(string flag, ImmutableArray<Uri> urls, List<SharedPort> bound, ConnectionLimit limit)
         {
             // One address may have several URLs: http:// and https://, as in etcd.
             foreach (var ofOne in urls.GroupBy(EndPointOf))
@@ -75,6 +79,7 @@ sealed class ClientPorts : IAsyncDisposable
                             sockets,
                             endPoint,
                             [.. ofOne.SelectMany(url => ProtocolsOf(url)).Distinct()],
+                            limit,
                             time,
                             logger,
                             cancellationToken
@@ -109,7 +114,7 @@ sealed class ClientPorts : IAsyncDisposable
             return;
         }
         File.Delete(endPoint.ToString()!);
-        Debug = await SharedPort.BindAsync(sockets, endPoint, InClear, time, logger, cancellationToken);
+        Debug = await SharedPort.BindAsync(sockets, endPoint, InClear, operations, time, logger, cancellationToken);
     }
 
     /// <summary>
@@ -120,13 +125,7 @@ sealed class ClientPorts : IAsyncDisposable
     static SocketTransportFactory Sockets(ILoggerFactory logging, bool shared)
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "store" });
-        builder
-            .WebHost.UseKestrelCore()
-            .UseSockets(options =>
-            {
-                options.Backlog = 4096;
-                ListeningSockets.Apply(options, shared);
-            });
+        builder.WebHost.UseKestrelCore().UseSockets(options => ListeningSockets.Apply(options, shared));
         return new(builder.Build().Services.GetRequiredService<IOptions<SocketTransportOptions>>(), logging);
     }
 

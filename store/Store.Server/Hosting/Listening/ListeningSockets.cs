@@ -20,7 +20,10 @@ static class ListeningSockets
     /// For a process that takes over from another before that has ended; two members that stay on one port each get a
     /// part of the other's clients.
     /// </param>
-    public static void Apply(SocketTransportOptions options, bool shared) =>
+    public static void Apply(SocketTransportOptions options, bool shared)
+    {
+        // The kernel lowers it to net.core.somaxconn, which is what etcd gets.
+        options.Backlog = ushort.MaxValue;
         options.CreateBoundListenSocket = endPoint =>
         {
             if (endPoint is not IPEndPoint address)
@@ -32,6 +35,7 @@ static class ListeningSockets
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
             return socket;
         };
+    }
 
     static Socket BindShared(IPEndPoint address)
     {

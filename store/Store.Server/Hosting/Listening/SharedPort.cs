@@ -24,6 +24,7 @@ sealed class SharedPort : IAsyncDisposable
     const byte TlsHandshake = 0x16;
 
     readonly IConnectionListener listener;
+    readonly ConnectionLimit limit;
     readonly TimeProvider time;
     readonly ILogger logger;
     readonly CancellationTokenSource stopping = new();
@@ -31,7 +32,6 @@ sealed class SharedPort : IAsyncDisposable
     [
         .. Enum.GetValues<ClientProtocol>().Select(_ => Channel.CreateUnbounded<ConnectionContext>()),
     ];
-    readonly CountedConnections silent = CountedConnections.Silent();
     readonly Lock gate = new();
     Task? pump;
     int open;
@@ -40,12 +40,14 @@ sealed class SharedPort : IAsyncDisposable
     SharedPort(
         IConnectionListener listener,
         ImmutableArray<ClientProtocol> protocols,
+        ConnectionLimit limit,
         TimeProvider time,
         ILogger logger
     )
     {
         Protocols = protocols;
         this.listener = listener;
+        this.limit = limit;
         this.time = time;
         this.logger = logger;
     }
@@ -60,10 +62,11 @@ sealed class SharedPort : IAsyncDisposable
         IConnectionListenerFactory sockets,
         EndPoint endPoint,
         ImmutableArray<ClientProtocol> protocols,
+        ConnectionLimit limit,
         TimeProvider time,
         ILogger logger,
         CancellationToken cancellationToken
-    ) => new(await sockets.BindAsync(endPoint, cancellationToken), protocols, time, logger);
+    ) => new(await sockets.BindAsync(endPoint, cancellationToken), protocols, limit, time, logger);
 
     public SharedPortEndPoint For(ClientProtocol protocol) => new(this, protocol);
 
@@ -102,10 +105,10 @@ sealed class SharedPort : IAsyncDisposable
         {
             while (await listener.AcceptAsync(stopping.Token) is { } connection)
             {
-                CountedConnections.All.Enter(connection);
-                connection.Features.Set(silent.Enter(connection));
+                limit.Enter(connection);
                 // Not awaited: a slow connection keeps nobody waiting but itself.
                 _ = RecognizeAsync(connection);
+                await limit.PauseWhileFullAsync(stopping.Token);
             }
         }
         catch (OperationCanceledException) { }

@@ -134,7 +134,6 @@ static class ReplicaMetrics
     static IEnumerable<Sample> KnownPeers(ReplicaLoop loop, string local) =>
         loop
             .View.Cluster.Members.Keys.Select(id => id.ToString())
-            .Where(id => id != local)
             .Select(id => new Sample(Labels.Of(("Local", local), ("Remote", id)), 1));
 
     static IEnumerable<Sample> Features(ServerOptions options) =>

@@ -153,13 +153,13 @@ public static class StoreMetrics
         "etcd_network_server_stream_failures_total",
         "The total number of stream failures from the local server."
     );
-    public static readonly Tally SilentConnectionsClosed = Counter(
-        "storecluster_silent_connections_closed_total",
-        "Connections closed because too many had asked for nothing yet."
+    public static readonly Tally ConnectionsEvicted = Counter(
+        "storecluster_connections_evicted_total",
+        "Total number of connections closed to stay within the connection limit."
     );
-    public static readonly Tally CrowdedConnectionsClosed = Counter(
-        "storecluster_crowded_connections_closed_total",
-        "Connections closed because there were too many for the process's file descriptors."
+    public static readonly Tally WaitingConnections = Gauge(
+        "storecluster_connections_waiting",
+        "Connections that wait for their TLS handshake or for room within the connection limit."
     );
     public static readonly Tally PeerMessagesRefused = Counter(
         "storecluster_peer_messages_refused_total",
@@ -272,6 +272,12 @@ public static class StoreMetrics
     public static readonly LabelledTally ActivePeers = LabelledGauge(
         "etcd_network_active_peers",
         "The current number of active peer connections."
+    );
+
+    /// <summary>Tags: Remote, blocked.</summary>
+    public static readonly LabelledTally OneWayPeers = LabelledGauge(
+        "storecluster_peer_one_way",
+        "1 while connections to a peer can be opened in only one direction (blocked: inbound or outbound)."
     );
 
     /// <summary>Tags: Local, Remote.</summary>

@@ -1,0 +1,80 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+
+namespace Store.Server;
+
+/// <summary>Waits for a client to speak, so that a silent or slow one stays pending in the
+/// <see cref="ConnectionLimit"/>. Every byte stays in the pipe, and the next read returns at once.</summary>
+static class FirstBytes
+{
+    const byte HandshakeRecord = 0x16;
+    const int RecordHeaderBytes = 5;
+
+    /// <summary>Admits the connections of a plaintext listener. <see cref="TlsListening"/> does it for TLS.</summary>
+    public static void AdmitPlaintext(ListenOptions listen) =>
+        listen.Use(next =>
+            async connection =>
+            {
+                var slot = connection.Features.GetRequiredFeature<ConnectionSlot>();
+                if (!await AnyAsync(connection) || !await slot.AdmitAsync(ConnectionLimit.PlaintextBytes))
+                    return;
+                slot.EndTurn();
+                await next(connection);
+            }
+        );
+
+    /// <summary>False if nothing arrives within <see cref="SharedPort.RecognitionTimeMax"/>.</summary>
+    public static async Task<bool> AnyAsync(ConnectionContext connection)
+    {
+        using var limit = new CancellationTokenSource(SharedPort.RecognitionTimeMax);
+        try
+        {
+            var read = await connection.Transport.Input.ReadAsync(limit.Token);
+            connection.Transport.Input.AdvanceTo(read.Buffer.Start);
+            return !read.Buffer.IsEmpty;
+        }
+        catch (Exception exception) when (exception is OperationCanceledException or IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Waits for the whole first TLS record. False if the connection ends first.</summary>
+    public static async Task<bool> ClientHelloAsync(PipeReader input, CancellationToken cancellationToken)
+    {
+        long seen = 0;
+        while (true)
+        {
+            var read = await input.ReadAsync(cancellationToken);
+            var buffer = read.Buffer;
+            if (IsWholeRecord(buffer))
+            {
+                // Examined bytes cannot be taken back, but the deciding ones came after them.
+                input.AdvanceTo(buffer.Start, buffer.GetPosition(seen));
+                return true;
+            }
+
+            seen = buffer.Length;
+            input.AdvanceTo(buffer.Start, buffer.End);
+            if (read.IsCompleted)
+                return false;
+        }
+    }
+
+    /// <summary>One record (RFC 8446 §5.1) holds every usual ClientHello. Other data is left for the handshake to
+    /// reject.</summary>
+    static bool IsWholeRecord(in ReadOnlySequence<byte> buffer)
+    {
+        Span<byte> header = stackalloc byte[RecordHeaderBytes];
+        var count = (int)Math.Min(buffer.Length, RecordHeaderBytes);
+        buffer.Slice(0, count).CopyTo(header);
+        if (count > 0 && header[0] != HandshakeRecord)
+            return true;
+        return count == RecordHeaderBytes
+            && buffer.Length >= RecordHeaderBytes + BinaryPrimitives.ReadUInt16BigEndian(header[3..]);
+    }
+}
