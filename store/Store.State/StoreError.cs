@@ -93,6 +93,9 @@ public enum StoreError
     /// written.</summary>
     PlanOutdated,
 
+    /// <summary>The caller of a long-lived call has lost a permission since it was admitted.</summary>
+    AuthorizationRevoked,
+
     /// <summary>Between members: the disk of the one that answers does not give back what was written to it.</summary>
     StateDamaged,
 

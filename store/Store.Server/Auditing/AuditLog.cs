@@ -60,6 +60,8 @@ sealed class AuditLog : IAsyncDisposable
         }
     }
 
+    public AuditLimiter Limiter => field ??= new(this, time);
+
     public DateTimeOffset Now => time.GetUtcNow();
 
     public TimeSpan Since(long start) => time.GetElapsedTime(start);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Immutable;
 using System.Text.Json;
 using Google.Protobuf;
@@ -14,39 +15,43 @@ namespace Store.Server;
 /// but values and passwords.</summary>
 static class AuditedRequest
 {
-    /// <summary>What is longer is cut: a line must not be as long as somebody likes.</summary>
+    /// <summary>A thread does not keep a larger line buffer.</summary>
     public const int BytesMax = 64 << 10;
     const int TextMax = 1 << 10;
-
-    /// <summary>What a transaction may write under the default --max-txn-ops, with those in it.</summary>
-    const int KeysMax = 2_048;
-
-    /// <summary>Of all keys that are written, and of all others.</summary>
-    const int KeysBytesMax = 128 << 10;
 
     /// <summary>Fields that hold what clients store, or what proves who they are.</summary>
     static readonly string[] Secret = ["value", "password", "hashedPassword"];
 
     public static string Shorten(string text, int most = TextMax) => text.Length <= most ? text : text[..most] + "...";
 
-    public static void Write(Utf8JsonWriter json, IMessage message, AuditLevel level)
+    public static void Write(Utf8JsonWriter json, IMessage message, AuditLevel level, AuditLineLimits limits)
     {
         var access = AccessOf(message);
         if (!access.Keys.IsEmpty)
-            Write(json, access.Keys);
+            Write(json, access.Keys, limits);
         if (access.Leases is [var lease, ..])
             json.WriteString("lease", lease.Lease.Value.ToString("x"));
-        WriteNames(json, message);
+        WriteNames(json, message, limits);
         if (RevisionOf(message) is not 0 and var revision)
             json.WriteNumber("revision", revision);
         if (message is RestoreRequest { DryRun: true } or RevertRequest { DryRun: true })
             json.WriteBoolean("dryRun", true);
-        // A request that is too long is told by its keys.
-        if (level == AuditLevel.Request && Redact(message) is var plain && plain.CalculateSize() <= BytesMax / 4)
-        {
-            json.WritePropertyName("request");
-            MessageWriter.Write(json, plain);
-        }
+        if (level == AuditLevel.Request && !TryWriteRequest(json, Redact(message), limits.RequestBytes))
+            json.WriteBoolean("requestOmitted", true);
+    }
+
+    static bool TryWriteRequest(Utf8JsonWriter json, IMessage redacted, int bytesMax)
+    {
+        if (redacted.CalculateSize() > bytesMax)
+            return false;
+        var text = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(text, MessageWriter.Options))
+            MessageWriter.Write(writer, redacted);
+        if (text.WrittenCount > bytesMax)
+            return false;
+        json.WritePropertyName("request");
+        json.WriteRawValue(text.WrittenSpan, skipInputValidation: true);
+        return true;
     }
 
     /// <summary>In the words of permissions.</summary>
@@ -87,18 +92,22 @@ static class AuditedRequest
     static RequiredAccess Written(ByteString? key) =>
         new(AccessKind.Keys) { Keys = [new(Writes: true, key ?? ByteString.Empty, ByteString.Empty)] };
 
-    /// <summary>Nobody can hide a written key behind others: those that are written come first, and where there are
-    /// many, each is cut shorter.</summary>
-    static void Write(Utf8JsonWriter json, ImmutableArray<KeyAccess> keys)
+    /// <summary>Written keys have limits of their own, so that other keys cannot hide them. The more keys there are,
+    /// the shorter each is truncated.</summary>
+    static void Write(Utf8JsonWriter json, ImmutableArray<KeyAccess> keys, AuditLineLimits limits)
     {
-        var told = keys.OrderByDescending(key => key.Writes).Take(KeysMax).ToList();
-        var written = told.Count(key => key.Writes);
+        var written = keys.Where(key => key.Writes).Take(limits.WrittenKeys).ToList();
+        var read = keys.Where(key => !key.Writes).Take(limits.ReadKeys).ToList();
         json.WriteStartArray("keys");
-        foreach (var key in told)
-            Write(json, key, Math.Min(TextMax, KeysBytesMax / (key.Writes ? written : told.Count)));
+        foreach (var group in (ReadOnlySpan<List<KeyAccess>>)[written, read])
+        {
+            var fields = group.Count + group.Count(key => !key.RangeEnd.IsEmpty);
+            foreach (var key in group)
+                Write(json, key, Math.Min(TextMax, limits.KeysBytes / fields));
+        }
         json.WriteEndArray();
-        if (keys.Length > KeysMax)
-            json.WriteNumber("moreKeys", keys.Length - KeysMax);
+        if (keys.Length - written.Count - read.Count is > 0 and var more)
+            json.WriteNumber("moreKeys", more);
     }
 
     static void Write(Utf8JsonWriter json, KeyAccess access, int bytesMax)
@@ -108,21 +117,28 @@ static class AuditedRequest
         Write(json, "key", access.Key, bytesMax);
         if (!access.RangeEnd.IsEmpty)
             Write(json, "rangeEnd", access.RangeEnd, bytesMax);
+        if (Math.Max(access.Key.Length, access.RangeEnd.Length) > bytesMax)
+            json.WriteBoolean("truncated", true);
         json.WriteEndObject();
     }
 
-    /// <summary>As text where it is text, else in base64 under a name that says so.</summary>
+    /// <summary>Binary keys are written in base64. JSON escapes would take up to six bytes for each byte.</summary>
     static void Write(Utf8JsonWriter json, string name, ByteString bytes, int bytesMax)
     {
+        const int escapeBytesMax = 16;
         var shown = bytes.Span[..Math.Min(bytes.Length, bytesMax)];
-        if (System.Text.Unicode.Utf8.IsValid(shown))
-            json.WriteString(name, shown);
+        if (
+            System.Text.Unicode.Utf8.IsValid(shown)
+            && JsonEncodedText.Encode(shown, MessageWriter.Options.Encoder) is var text
+            && text.EncodedUtf8Bytes.Length <= shown.Length + escapeBytesMax
+        )
+            json.WriteString(name, text);
         else
             json.WriteBase64String(name + "Base64", shown);
     }
 
     /// <summary>Whose login, user or role it is about.</summary>
-    static void WriteNames(Utf8JsonWriter json, IMessage message)
+    static void WriteNames(Utf8JsonWriter json, IMessage message, AuditLineLimits limits)
     {
         if (
             message.Descriptor.File != RpcReflection.Descriptor
@@ -135,7 +151,7 @@ static class AuditedRequest
                 && !Secret.Contains(field.Name)
                 && field.Accessor.GetValue(message) is string { Length: > 0 } text
             )
-                json.WriteString(field.Name == "user" ? "userName" : field.Name, Shorten(text));
+                json.WriteString(field.Name == "user" ? "userName" : field.Name, limits.Shorten(text));
     }
 
     /// <summary>A copy without secrets, at any depth.</summary>

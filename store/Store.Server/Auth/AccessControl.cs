@@ -17,8 +17,13 @@ public sealed class AccessControl
     readonly bool isAudited;
 
     /// <param name="certificatesCount">Clients without a token are who their verified certificate says.</param>
-    internal AccessControl(ReplicaLoop loop, ITokens tokens, bool certificatesCount, bool isAudited = false) =>
+    internal AccessControl(ReplicaLoop loop, ITokens tokens, bool certificatesCount, bool isAudited = false)
+    {
         (this.loop, this.tokens, this.certificatesCount, this.isAudited) = (loop, tokens, certificatesCount, isAudited);
+        Streams = StreamAuthorizations.Of(loop);
+    }
+
+    internal StreamAuthorizations Streams { get; }
 
     public bool IsOff => !loop.View.Auth.Enabled;
 
@@ -26,17 +31,19 @@ public sealed class AccessControl
     internal bool IsNamedByCertificate(HttpContext http) =>
         certificatesCount && !IsOff && http.Features.Get<ClientCertificateName>() is { CommonName.Length: > 0 };
 
-    /// <summary>None with the caller's credentials, or why not.</summary>
+    /// <summary>Returns the caller's credentials, or the reason why the request is denied.</summary>
     internal async ValueTask<Bearer> AdmitAsync(HttpContext http, RequiredAccess required)
     {
-        if (IsOff || required.Kind == AccessKind.Open)
+        if (required.Kind == AccessKind.Open)
             return Bearer.Nobody;
+        if (loop.View.Auth is { Enabled: false } disabled)
+            return new() { Checked = disabled };
         var bearer = await IdentifyAsync(http);
         if (bearer.Error != StoreError.None)
             return bearer;
         var admitted = await CheckAsync(http, bearer.Credentials, required);
         if (admitted.Error == StoreError.None)
-            return admitted;
+            return Audit(http, admitted);
         // This member may lag behind: (1) another grants the permission; (2) its user comes here before that was
         // applied here.
         if (await loop.ReadIndexAsync(http.RequestAborted) != StoreError.None)
@@ -44,7 +51,27 @@ public sealed class AccessControl
         if (bearer.Credentials.IsNobody)
             return admitted;
         bearer = await IdentifyAsync(http);
-        return bearer.Error != StoreError.None ? bearer : await CheckAsync(http, bearer.Credentials, required);
+        return bearer.Error != StoreError.None
+            ? bearer
+            : Audit(http, await CheckAsync(http, bearer.Credentials, required));
+    }
+
+    Bearer Audit(HttpContext http, Bearer bearer)
+    {
+        if (isAudited && bearer.Error == StoreError.None)
+            AuditedCall.Of(http)?.IsAuthorized = true;
+        return bearer;
+    }
+
+    /// <summary>Admits one request of a stream. The stream ends when the caller loses this access.</summary>
+    internal async ValueTask<Bearer> AdmitToStreamAsync(HttpContext http, RequiredAccess required)
+    {
+        var bearer = await AdmitAsync(http, required);
+        if (bearer.Error != StoreError.None)
+            return bearer;
+        http.Features.Get<StreamAuthorization>()?.Grant(bearer);
+        StreamRequests.LetIn(http, bearer.Credentials);
+        return bearer;
     }
 
     /// <summary>Lets the call in, with who asks, or answers why not. What was read outside the log counts only when
@@ -74,10 +101,9 @@ public sealed class AccessControl
     internal async Task<Bearer> RequireAsync(ServerCallContext context, RequiredAccess required)
     {
         var http = context.GetHttpContext();
-        var bearer = await AdmitAsync(http, required);
+        var bearer = await AdmitToStreamAsync(http, required);
         if (bearer.Error != StoreError.None)
             throw StatusMapping.ToException(bearer.Error);
-        StreamRequests.LetIn(http, bearer.Credentials);
         if (isAudited)
             AuditedCall.Of(http)?.LetIn();
         return bearer;
@@ -92,7 +118,7 @@ public sealed class AccessControl
     {
         var bearer = await FindAsync(http);
         if (isAudited && AuditedCall.Of(http) is { } call)
-            call.User = bearer.Credentials.User ?? "";
+            (call.User, call.IsAuthorized) = (bearer.Credentials.User ?? "", false);
         return bearer;
     }
 
@@ -157,10 +183,9 @@ public sealed class AccessControl
         return text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase) ? text[scheme.Length..] : text;
     }
 
-    /// <summary>Of gRPC's callers alone: behind a JSON gateway, here or elsewhere, a certificate is the gateway's and
-    /// nobody's name.</summary>
+    /// <summary>Null behind a JSON gateway, here or elsewhere: the certificate is then the gateway's.</summary>
     static string? CommonNameOf(HttpContext http) =>
-        UnaryEndpoint.IsGrpc(http.Request) && !http.Request.Headers.ContainsKey("grpcgateway-accept")
+        !GatewayRoutes.IsGateway(http.Request.Path.Value!) && !http.Request.Headers.ContainsKey("grpcgateway-accept")
             ? http.Features.Get<ClientCertificateName>()?.CommonName
             : null;
 }

@@ -6,8 +6,8 @@ namespace Store.Server;
 /// <param name="Error">InvalidAuthToken, or why it could not be found out.</param>
 readonly record struct Bearer(StoreError Error, Credentials Credentials)
 {
-    /// <summary>The users and roles that <see cref="AccessControl"/> has checked the bearer by. Null where nobody was
-    /// asked.</summary>
+    /// <summary>The users and roles that <see cref="AccessControl"/> checked against. Null if the request needs no
+    /// authorization.</summary>
     public AuthView? Checked { get; init; }
 
     public static readonly Bearer Nobody;

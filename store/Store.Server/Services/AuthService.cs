@@ -97,7 +97,7 @@ sealed class AuthService(
                 if (refusals.MaySay(out var unsaid))
                     Log.LoginRefused(
                         logger,
-                        AuditedRequest.Shorten(request.Name),
+                        AuditLineLimits.Unauthorized.Shorten(request.Name),
                         StatusMapping.ToStatus(wrong).Detail,
                         unsaid
                     );

@@ -29,9 +29,7 @@ public sealed class BackupStreams(
         ServerCallContext context
     )
     {
-        using var client = ClientStream.Open(context, loop, leaderLoss, lifetime, servedByLearners: true);
-        // Before it is asked: what changes meanwhile counts as a change.
-        var auth = loop.View.Auth;
+        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
         await access.RequireAsync(context, RequiredAccess.BackUp);
         try
         {
@@ -39,9 +37,7 @@ public sealed class BackupStreams(
                 throw StatusMapping.ToException(notReady);
             using var turn = await sharing.SnapshotsOf(context.GetHttpContext()).EnterAsync(client.Ended);
             using var view = loop.View.Pin();
-            // The turn may have come hours later, and the caller may have lost the right by then.
-            if (!ReferenceEquals(view.View.Auth, auth))
-                await access.RequireAsync(context, RequiredAccess.BackUp);
+            client.Authorization.Require();
             var now = time.GetUtcNow();
             var after = new Revision(request.AfterRevision);
             var refused = Refusal(view.View, after);
@@ -88,16 +84,9 @@ public sealed class BackupStreams(
         ServerCallContext context
     )
     {
-        using var client = ClientStream.Open(context, loop, leaderLoss, lifetime, servedByLearners: true);
-        var bearer = await access.RequireAsync(context, RequiredAccess.BackUp);
-        var permit = new LastingPermit(() => loop.View.Auth);
-        permit.Give(bearer);
-        await agents.HoldAsync(
-            requestStream,
-            responseStream,
-            () => bearer.Credentials.IsNobody ? access.IsOff : permit.Holds,
-            client.Ended
-        );
+        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
+        await access.RequireAsync(context, RequiredAccess.BackUp);
+        await agents.HoldAsync(requestStream, responseStream, () => client.Authorization.IsValid, client.Ended);
     }
 
     /// <summary>Goes through everything: not on the connection's turn, and, where it is to take its time, on a thread

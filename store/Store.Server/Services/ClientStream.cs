@@ -17,18 +17,22 @@ sealed class ClientStream : IDisposable
         ServerCallContext context,
         CancellationToken stopping,
         CancellationToken leaderLost,
-        CancellationToken distrusted
+        CancellationToken distrusted,
+        StreamAuthorization authorization
     )
     {
         this.context = context;
         this.stopping = stopping;
         this.leaderLost = leaderLost;
         this.distrusted = distrusted;
+        Authorization = authorization;
+        context.GetHttpContext().Features.Set(authorization);
         ended = CancellationTokenSource.CreateLinkedTokenSource(
             context.CancellationToken,
             stopping,
             leaderLost,
-            distrusted
+            distrusted,
+            authorization.Revoked
         );
     }
 
@@ -37,6 +41,7 @@ sealed class ClientStream : IDisposable
     public static ClientStream Open(
         ServerCallContext context,
         ReplicaLoop loop,
+        AccessControl access,
         LeaderLoss leaderLoss,
         IHostApplicationLifetime lifetime,
         bool servedByLearners = false
@@ -59,9 +64,13 @@ sealed class ClientStream : IDisposable
             context,
             lifetime.ApplicationStopping,
             needsLeader ? leaderLoss.Lost : CancellationToken.None,
-            distrusted
+            distrusted,
+            access.Streams.Open()
         );
     }
+
+    /// <summary>Everything that <see cref="AccessControl"/> has granted to this stream.</summary>
+    public StreamAuthorization Authorization { get; }
 
     public CancellationToken Ended => ended.Token;
 
@@ -73,7 +82,12 @@ sealed class ClientStream : IDisposable
         : stopping.IsCancellationRequested ? StoreError.Stopped
         : distrusted.IsCancellationRequested ? StoreError.MemberDiverged
         : leaderLost.IsCancellationRequested ? StoreError.NoLeader
+        : !Authorization.IsValid ? StoreError.AuthorizationRevoked
         : null;
 
-    public void Dispose() => ended.Dispose();
+    public void Dispose()
+    {
+        Authorization.Dispose();
+        ended.Dispose();
+    }
 }

@@ -37,17 +37,13 @@ public sealed class SnapshotStreams(
     )
     {
         var started = Stopwatch.GetTimestamp();
-        using var client = ClientStream.Open(context, loop, leaderLoss, lifetime, servedByLearners: true);
-        // Before it is asked: what changes meanwhile counts as a change.
-        var auth = loop.View.Auth;
+        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
         await access.RequireAsync(context, RequiredAccess.BackUp);
         try
         {
             using var turn = await sharing.SnapshotsOf(context.GetHttpContext()).EnterAsync(client.Ended);
             using var view = loop.View.Pin();
-            // The turn may have come hours later, and the caller may have lost the right by then.
-            if (!ReferenceEquals(view.View.Auth, auth))
-                await access.RequireAsync(context, RequiredAccess.BackUp);
+            client.Authorization.Require();
             var buckets = EtcdBackend.Of(view);
             // Reads everything once: not on the connection's turn.
             using var layout = await Task.Run(() => BoltImage.Measure(buckets, client.Ended), client.Ended);

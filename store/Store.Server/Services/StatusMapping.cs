@@ -153,6 +153,10 @@ public static class StatusMapping
             )
         },
         {
+            StoreError.AuthorizationRevoked,
+            new(StatusCode.Unavailable, "etcdserver: users or roles have changed; open the stream again")
+        },
+        {
             StoreError.PlanOutdated,
             new(
                 StatusCode.Aborted,

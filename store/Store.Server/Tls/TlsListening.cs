@@ -122,7 +122,14 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
         if (handshake.Refusal is { } refusal)
         {
             if (rejections.MaySay(out var rejected))
-                Log.ConnectionRejected(logger, side, address, handshake.ServerName, refusal, rejected);
+                Log.ConnectionRejected(
+                    logger,
+                    side,
+                    address,
+                    AuditLineLimits.Unauthorized.Shorten(handshake.ServerName),
+                    AuditedRequest.Shorten(refusal),
+                    rejected
+                );
             return;
         }
 

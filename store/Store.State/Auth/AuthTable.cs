@@ -93,13 +93,13 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>UserNotFound, RoleNotFound. The roles root and store:readwrite need not exist. Granting a role
+    /// <summary>UserNotFound, RoleNotFound. Built-in roles need not exist. Granting a role
     /// again changes nothing.</summary>
     public StoreError GrantRole(string name, string role)
     {
         if (!View.Users.TryGetValue(name, out var user))
             return StoreError.UserNotFound;
-        if (role is not (AuthView.Root or AuthView.ReadWrite) && !View.Roles.ContainsKey(role))
+        if (role is not (AuthView.Root or AuthView.ReadWrite or AuthView.History) && !View.Roles.ContainsKey(role))
             return StoreError.RoleNotFound;
         if (!user.Roles.Contains(role))
             Advance(Put(View, user with { Roles = [.. user.Roles.Append(role).Order(AuthView.NameOrder)] }));

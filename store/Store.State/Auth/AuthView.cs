@@ -34,6 +34,12 @@ public sealed record AuthView(
     /// </summary>
     public const string ReadWrite = "store:readwrite";
 
+    /// <summary>
+    /// A built-in role that may read compacted history from backups, of the keys that the user may read. Compaction is
+    /// how a deleted secret is removed from a store, so a permission on the key alone must not bring it back.
+    /// </summary>
+    public const string History = "store:history";
+
     static readonly RangePermission EveryKey = new(
         Protocol.Authpb.Permission.Types.Type.Readwrite,
         ByteString.CopyFrom(0),
@@ -91,7 +97,7 @@ public sealed record AuthView(
     {
         if (!Enabled)
             return true;
-        if (EnabledSince != earlier.EnabledSince)
+        if (!earlier.Enabled || EnabledSince != earlier.EnabledSince)
             return false;
         return Users.TryGetValue(user, out var now)
             && earlier.Users.TryGetValue(user, out var then)

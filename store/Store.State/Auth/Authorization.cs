@@ -40,6 +40,7 @@ public static class Authorization
             AccessKind.Authenticated => true,
             AccessKind.BackUp => user.Roles.Contains(AuthView.Backup),
             AccessKind.Compact => user.Roles.Contains(AuthView.ReadWrite),
+            AccessKind.ReadCompacted => user.Roles.Contains(AuthView.History),
             AccessKind.ReadUser => user.Name == required.Name,
             AccessKind.ReadRole => user.Roles.Contains(required.Name),
             AccessKind.ReadAnyKey => !auth.RightsOf(user).Readable.IsEmpty,

@@ -24,6 +24,9 @@ public enum AccessKind
     /// <summary>A user with the role <see cref="AuthView.ReadWrite"/>, or root.</summary>
     Compact,
 
+    /// <summary>A user with the role <see cref="AuthView.History"/>, or root.</summary>
+    ReadCompacted,
+
     /// <summary>The user of that name, or root.</summary>
     ReadUser,
 
@@ -55,6 +58,7 @@ public sealed record RequiredAccess(AccessKind Kind)
     public static readonly RequiredAccess Administrative = new(AccessKind.Administrative);
     public static readonly RequiredAccess BackUp = new(AccessKind.BackUp);
     public static readonly RequiredAccess Compact = new(AccessKind.Compact);
+    public static readonly RequiredAccess ReadCompacted = new(AccessKind.ReadCompacted);
     public static readonly RequiredAccess ReadAnyKey = new(AccessKind.ReadAnyKey);
     public static readonly RequiredAccess GrantLease = new(AccessKind.Authenticated) { WritesLeases = true };
     public static readonly RequiredAccess ReadEveryLease = new(AccessKind.Keys) { EveryLease = true };

@@ -9,7 +9,6 @@ namespace Store.State;
 /// version.</content>
 public sealed partial class Replica
 {
-    const int RevokesPerPass = 500;
     const int CheckpointsPerCommand = 1_000;
 
     /// <summary>Some milliseconds: a new leader with very many leases has its first entry to send, and
@@ -88,6 +87,7 @@ public sealed partial class Replica
         lifted.Clear();
         (comparison, disputed) = (null, false);
         lastChange = LogIndex.Zero;
+        (hasExpired, revokingUntil) = (false, LogIndex.Zero);
         if (!IsLeader)
             return;
         leadingSinceTick = now;
@@ -133,6 +133,7 @@ public sealed partial class Replica
             leases.Forget(gone);
             lifted.Remove(gone);
         }
+        RevokeExpired();
     }
 
     void LeadTick()
@@ -141,26 +142,15 @@ public sealed partial class Replica
         if (now < nextLeasePassTick)
             return;
         nextLeasePassTick = now + options.Ticks(500);
+        hasExpired = false;
         if (!CompareStates())
             return;
+        hasExpired = true;
         RevokeExpired();
         CheckpointLeases();
         MoveClusterVersion();
         NameIncarnation();
         TellTime();
-    }
-
-    void RevokeExpired()
-    {
-        foreach (var id in leases.TakeExpired(now, RevokesPerPass))
-        {
-            if (state.FindLease(id) is null)
-                leases.Forget(id);
-            else if (ProposeAsLeader(new() { LeaseRevoke = new() { ID = id.Value } }))
-                LeasesExpired++;
-            else
-                return;
-        }
     }
 
     void CheckpointLeases()

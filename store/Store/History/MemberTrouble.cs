@@ -14,6 +14,8 @@ static class MemberTrouble
                 "the member knows no history: it is an etcd, or a store of an earlier version",
             { Status.Detail: "etcdserver: user name is empty" } =>
                 "this store asks who you are: --user NAME, or ETCDCTL_USER",
+            { } denied when denied.Trailers.GetValue(Protocol.AuthSetup.RequiredRoleTrailer) is { } role =>
+                $"{denied.Status.Detail}; root grants it with: etcdctl user grant-role NAME {role}",
             { StatusCode: StatusCode.PermissionDenied } =>
                 "permission denied: this user may not read all of these keys, or may not write them; "
                     + "name a smaller range",

@@ -204,6 +204,39 @@ public sealed class PastTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task Reading_compacted_history_requires_the_history_role()
+    {
+        await using var agent = StartAgent("--user=agent", $"--password-file={PasswordFile("agent")}");
+        await WriteAsync(agent);
+        await AddUsersAsync();
+        var (users, root) = (new Auth.AuthClient(cluster[0].Channel), await LoginAsync("root"));
+        await users.UserGrantRoleAsync(
+            new() { User = "eve", Role = "store:readwrite" },
+            root,
+            cancellationToken: Token
+        );
+        // The agent has reconnected with its password.
+        Assert.Equal("two\n", await RunAsync("show", "/c/b", "--at=4", "--user=root:root"));
+        Assert.DoesNotContain("two", await RunAsync("history", "/c/", "--user=eve:eve"), StringComparison.Ordinal);
+        string[][] commands =
+        [
+            ["show", "/c/b", "--at=4"],
+            ["history", "/c/b", "--since=2"],
+            ["diff", "/c/", "--from=4"],
+            ["restore", "/c/", "--to=4", "--yes"],
+            ["revert", "6", "--yes"],
+        ];
+        foreach (var command in commands)
+        {
+            var denied = await StoreAsync([.. command, "--user=eve:eve"]);
+            Assert.DoesNotContain("two", denied.Output, StringComparison.Ordinal);
+            Assert.Contains("grant-role NAME store:history", denied.Error, StringComparison.Ordinal);
+        }
+        await users.UserGrantRoleAsync(new() { User = "eve", Role = "store:history" }, root, cancellationToken: Token);
+        Assert.Equal("two\n", await RunAsync("show", "/c/b", "--at=4", "--user=eve:eve"));
+    }
+
     AgentUnderTest StartAgent(params string[] flags) =>
         new(
             cluster[0].ClientUrl,

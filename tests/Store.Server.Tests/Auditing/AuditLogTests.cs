@@ -114,7 +114,7 @@ public sealed class AuditLogTests : IDisposable
         using (var json = new Utf8JsonWriter(line))
         {
             json.WriteStartObject();
-            AuditedRequest.Write(json, txn, AuditLevel.Request);
+            AuditedRequest.Write(json, txn, AuditLevel.Request, AuditLineLimits.Authorized);
             json.WriteEndObject();
         }
 
@@ -122,7 +122,7 @@ public sealed class AuditLogTests : IDisposable
         Assert.Contains(told.GetProperty("keys").EnumerateArray(), key =>
             key.GetProperty("access").GetString() == "write" && key.GetProperty("key").GetString() == "secret"
         );
-        Assert.InRange(line.Length, 1, 300_000);
+        Assert.InRange(line.Length, 1, 80_000);
     }
 
     /// <summary>It names no key.</summary>
@@ -136,7 +136,7 @@ public sealed class AuditLogTests : IDisposable
         {
             json.WriteStartObject();
             var revert = new Protocol.History.RevertRequest { Revision = 7, DryRun = dryRun };
-            AuditedRequest.Write(json, revert, AuditLevel.Metadata);
+            AuditedRequest.Write(json, revert, AuditLevel.Metadata, AuditLineLimits.Authorized);
             json.WriteEndObject();
         }
         Assert.Equal(expected, Encoding.UTF8.GetString(line.ToArray()));

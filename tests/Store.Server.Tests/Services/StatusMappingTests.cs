@@ -20,6 +20,7 @@ public class StatusMappingTests
         StoreError.TooManyDeletions,
         StoreError.TransactionTooLong,
         StoreError.PlanOutdated,
+        StoreError.AuthorizationRevoked,
         StoreError.StateDamaged,
         StoreError.MemberDiverged,
     ];

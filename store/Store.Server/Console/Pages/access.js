@@ -28,7 +28,7 @@ export function whereOf({ key = '', range_end: end }) {
   return to === endOf(from) ? `all that begin with ${shown(from)}` : `${shown(from)} up to ${shown(to)}`;
 }
 
-const builtIn = { root: 'do everything', 'store:backup': 'take backups', 'store:readwrite': 'read, write and compact all keys' };
+const builtIn = { root: 'do everything', 'store:backup': 'take backups', 'store:history': 'read compacted history from backups', 'store:readwrite': 'read, write and compact all keys' };
 const may = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' };
 
 export function Access({ user }) {

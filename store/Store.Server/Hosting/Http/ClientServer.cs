@@ -261,12 +261,19 @@ sealed class ClientServer : IAsyncDisposable
 
         application.Use(ConnectedClient.BeginAsync);
         if (member.Audit is { } audit)
+        {
+            audit.Limiter.RequiresAuthentication = () =>
+                member.Loop.View.Auth.Enabled || options.AuthRequirement is not null;
             application.Use(audit.InvokeAsync);
+        }
         var door = new HttpDoor(
             options.Http,
             new(options.Http, options.AdvertiseClientUrls.Select(url => new Uri(url))),
             application.Services.GetRequiredService<AccessControl>()
-        );
+        )
+        {
+            AuthRequirement = options.AuthRequirement,
+        };
         application.Use((http, next) => Listener.InvokeAsync(http, next, door));
         application.Use(unary.InvokeAsync);
         application.Use(door.InvokeAsync);

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Store.State;
 
 namespace Store.Server;
 
@@ -15,6 +16,33 @@ sealed class HttpDoor(HttpOptions options, BrowserGuard guard, AccessControl acc
 
     readonly FrozenSet<string> origins = options.Origins.ToFrozenSet(StringComparer.Ordinal);
     readonly FrozenSet<string> hosts = options.Hosts.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Null without --require-auth.</summary>
+    public AuthRequirement? AuthRequirement { get; init; }
+
+    /// <summary>Responds with 401 or 403 unless the caller is root or the member serves anonymous clients.</summary>
+    public async Task RequireRootAsync(HttpContext http, RequestDelegate next)
+    {
+        var error =
+            access.IsOff && AuthRequirement?.Rejection(http) is not null
+                ? StoreError.UserEmpty
+                : (await access.AdmitAsync(http, RequiredAccess.Administrative)).Error;
+        if (error == StoreError.None)
+        {
+            await next(http);
+            return;
+        }
+        var isDenied = error == StoreError.PermissionDenied;
+        if (!isDenied)
+            http.Response.Headers.WWWAuthenticate = "Bearer";
+        await PlainAnswer.WriteAsync(
+            http,
+            isDenied ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized,
+            PlainAnswer.Text,
+            $"{StatusMapping.ToStatus(error).Detail}: this path requires the role root. Send a token from"
+                + " /v3/auth/authenticate in the Authorization header, or run `store debug` on the member's host\n"
+        );
+    }
 
     public Task InvokeAsync(HttpContext http, RequestDelegate next)
     {

@@ -121,8 +121,25 @@ sealed class Listener
         if (visitor is null || !visitor.Listener.Serves(http.Request))
             return RefuseAsync(http, visitor?.Listener, door);
         // Calls of gRPC count where they are served: they must not cost more for it.
-        return UnaryEndpoint.IsGrpc(http.Request) ? next(http) : visitor.Use.ServeAsync(http, next);
+        if (UnaryEndpoint.IsGrpc(http.Request))
+            return next(http);
+        return visitor.Listener.RequiresRoot(http.Request)
+            ? ServeToRootAsync(http, next, door, visitor)
+            : visitor.Use.ServeAsync(http, next);
     }
+
+    static Task ServeToRootAsync(HttpContext http, RequestDelegate next, HttpDoor door, Visitor visitor) =>
+        visitor.Use.ServeAsync(http, served => door.RequireRootAsync(served, next));
+
+    /// <summary>
+    /// A new HTTP path requires root until it is listed here. The gateway authorizes each call itself, and the debug
+    /// socket is protected by the permissions of the data directory.
+    /// </summary>
+    bool RequiresRoot(HttpRequest request) =>
+        this != Debug
+        && !Metrics.Serves(request)
+        && !ConsolePages.Paths.Contains(request.Path.Value!)
+        && !GatewayRoutes.IsGateway(request.Path.Value!);
 
     public bool Serves(HttpRequest request)
     {

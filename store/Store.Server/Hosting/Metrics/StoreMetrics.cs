@@ -173,6 +173,10 @@ public static class StoreMetrics
         "storecluster_audit_events_dropped_total",
         "Audit events lost because the file could not be written as fast as they came."
     );
+    public static readonly Tally AuditEventsSuppressed = Counter(
+        "storecluster_audit_events_suppressed_total",
+        "Audit events of unauthenticated or denied calls that were not written because of the rate limit."
+    );
     public static readonly Tally SnapshotsApplying = Gauge(
         "etcd_server_snapshot_apply_in_progress_total",
         "1 if the server is applying the incoming snapshot. 0 if none."

@@ -17,7 +17,7 @@ public sealed partial class HistoryStreams
     {
         await access.RequireAsync(context, RequiredAccess.Authenticated);
         var taker = await access.AdmitAsync(context.GetHttpContext(), RequiredAccess.BackUp);
-        var agent = agents.For(ConnectedClient.Of(context.GetHttpContext()));
+        var agent = agents.For(ConnectedClient.Of(context.GetHttpContext()), mayReadData: false);
         var told = await AskForBackupsAsync(agent, request, context.CancellationToken);
         told.Header = identity.Header(loop.View.Revision, loop.Status);
         if (taker.Error != StoreError.None)
@@ -61,7 +61,7 @@ public sealed partial class HistoryStreams
         {
             return await PastContent.AskAsync(read.Agent, read.Settled(moment!), key, rangeEnd, read.Ended);
         }
-        catch (RpcException e)
+        catch (RpcException e) when (e.StatusCode != StatusCode.PermissionDenied)
         {
             throw read.TooOld(moment, e.Status.Detail);
         }
@@ -155,11 +155,11 @@ public sealed partial class HistoryStreams
             await foreach (var piece in read.Agent.AskAsync(new() { Changes = older }, read.Ended))
                 await SendAsync(piece.Changes, responseStream, read.Ended);
         }
-        catch (RpcException e) when (request.Since is not null)
+        catch (RpcException e) when (request.Since is not null && e.StatusCode != StatusCode.PermissionDenied)
         {
             throw read.TooOld(request.Since, e.Status.Detail);
         }
-        catch (RpcException)
+        catch (RpcException) when (request.Since is null)
         {
             // Nobody has asked for a certain moment: what compaction has left of the older ones is all there is.
             var left = read.History.Changes(Wanted(older, Revision.None, (int)older.Limit), out more);

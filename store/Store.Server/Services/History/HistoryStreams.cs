@@ -245,7 +245,7 @@ public sealed partial class HistoryStreams(
         Func<HistoryReading, Task> answer
     )
     {
-        using var client = ClientStream.Open(context, loop, leaderLoss, lifetime);
+        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime);
         try
         {
             var error = await loop.ReadIndexAsync(client.Ended);
@@ -255,7 +255,10 @@ public sealed partial class HistoryStreams(
             await memory.HoldAsync(4L * options.RequestBytesMax + cost, client.Ended);
             using var view = loop.View.Pin();
             // After the view was taken: who had lost a permission by then reads nothing written since.
-            await access.RequireAsync(context, required);
+            var bearer = await access.RequireAsync(context, required);
+            var mayReadCompacted =
+                Authorization.Check(bearer.Checked!, bearer.Credentials, RequiredAccess.ReadCompacted, static _ => null)
+                == StoreError.None;
             var now = time.GetUtcNow().ToUnixTimeMilliseconds();
             await answer(
                 new(
@@ -263,7 +266,7 @@ public sealed partial class HistoryStreams(
                     identity.Header(view.View.Revision, loop.Status),
                     view.View,
                     memory,
-                    agents.For(ConnectedClient.Of(context.GetHttpContext())),
+                    agents.For(ConnectedClient.Of(context.GetHttpContext()), mayReadCompacted),
                     now,
                     client.Ended
                 )

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Grpc.Core;
+using Store.Protocol;
 using Store.Protocol.Backup;
+using Store.State;
 
 namespace Store.Server;
 
@@ -21,6 +23,7 @@ public sealed class WaitingAgents(TimeProvider time)
     static readonly TimeSpan ReturnMax = TimeSpan.FromSeconds(3);
     static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(20);
 
+    const string NoAgent = "no backup agent is connected to this member";
     const string Gone = "the backup agent was gone, or too slow, before its answer was whole: ask again";
 
     readonly ConcurrentDictionary<Line, bool> waiting = new();
@@ -49,7 +52,8 @@ public sealed class WaitingAgents(TimeProvider time)
             await line.Done;
     }
 
-    internal Asker For(Client client) => new(this, client);
+    /// <param name="mayReadData">Whether the caller has <see cref="RequiredAccess.ReadCompacted"/>.</param>
+    internal Asker For(Client client, bool mayReadData) => new(this, client, mayReadData);
 
     async IAsyncEnumerable<AnswerPiece> AskAsync(
         Asker asker,
@@ -57,6 +61,9 @@ public sealed class WaitingAgents(TimeProvider time)
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
+        // All data from backups passes here. Without an agent, the role would not help.
+        if (question.QuestionCase != Question.QuestionOneofCase.Backups && !asker.MayReadData)
+            throw waiting.IsEmpty && Volatile.Read(ref answering) == 0 ? Unanswered(NoAgent) : RoleRequired;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(AnswerMax);
         using var line = await BeginAsync(asker, question, limit.Token, cancellationToken);
@@ -159,7 +166,7 @@ public sealed class WaitingAgents(TimeProvider time)
             var isBusy = !mayAsk || Volatile.Read(ref answering) > 0;
             var last = Volatile.Read(ref lastAnswer);
             if (!isBusy && (last == long.MinValue || time.GetElapsedTime(last) > ReturnMax))
-                throw Unanswered("no backup agent is connected to this member");
+                throw Unanswered(NoAgent);
             if (time.GetElapsedTime(started) > WaitMax)
                 throw Unanswered("the backup agent is still answering others: ask again later");
             await Task.Delay(LookInterval, time, cancellationToken);
@@ -170,15 +177,27 @@ public sealed class WaitingAgents(TimeProvider time)
     public static RpcException SomethingElse =>
         Unanswered("the backup agent has answered something else than it was asked, and may be in wrong hands");
 
+    static RpcException RoleRequired =>
+        new(
+            new(
+                StatusCode.PermissionDenied,
+                $"etcdserver: permission denied: this revision is compacted, and reading it from backups"
+                    + $" requires the role {AuthView.History}"
+            ),
+            new Metadata { { AuthSetup.RequiredRoleTrailer, AuthView.History } }
+        );
+
     public static RpcException Unanswered(string why) => new(new(StatusCode.OutOfRange, why));
 
     /// <summary>One request of a client. It may ask several things at once, and the client's next one waits until all
     /// are answered.</summary>
-    internal sealed class Asker(WaitingAgents agents, Client client)
+    internal sealed class Asker(WaitingAgents agents, Client client, bool mayReadData)
     {
         int questions;
 
         public Client Client => client;
+
+        public bool MayReadData => mayReadData;
 
         /// <summary>The pieces of the answer, as they come.</summary>
         /// <exception cref="RpcException">There is no agent, or it has no answer: the message says why.</exception>

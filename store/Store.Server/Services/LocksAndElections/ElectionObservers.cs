@@ -27,17 +27,23 @@ sealed class ElectionObservers(
         ServerCallContext context
     )
     {
-        using var client = ClientStream.Open(context, loop, leaderLoss, lifetime);
+        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime);
         var http = context.GetHttpContext();
-        var permit = new LastingPermit(() => loop.View.Auth);
+        var authorization = client.Authorization;
         try
         {
             while (true)
             {
-                using var watch = await TellLeaderAsync(request.Name, http, permit, responseStream, client.Ended);
+                using var watch = await TellLeaderAsync(
+                    request.Name,
+                    http,
+                    authorization,
+                    responseStream,
+                    client.Ended
+                );
                 // None after all (compaction overtook us): look again.
                 if (watch is not null)
-                    await FollowAsync(watch, http, permit, responseStream, client.Ended);
+                    await FollowAsync(watch, http, authorization, responseStream, client.Ended);
             }
         }
         catch (OperationCanceledException) when (client.Ended.IsCancellationRequested)
@@ -56,7 +62,7 @@ sealed class ElectionObservers(
     async Task<OwnWatch?> TellLeaderAsync(
         ByteString name,
         HttpContext http,
-        LastingPermit permit,
+        StreamAuthorization authorization,
         IServerStreamWriter<LeaderResponse> responses,
         CancellationToken cancellationToken
     )
@@ -68,15 +74,13 @@ sealed class ElectionObservers(
             if (found.Message is not TxnResponse response)
                 throw new RpcException(WaitingLine.Refuse(found).Status);
             // The transaction was let in, and does not tell by which users and roles.
-            var bearer = await access.AdmitAsync(http, RequiredAccess.Of(WaitingLine.First(name).RequestRange));
+            var bearer = await access.AdmitToStreamAsync(http, RequiredAccess.Of(WaitingLine.First(name).RequestRange));
             if (bearer.Error != StoreError.None)
                 throw new RpcException(WaitingLine.Refuse(bearer.Error).Status);
-            permit.Give(bearer);
-            StreamRequests.LetIn(http, bearer.Credentials);
             AuditedCall.Of(http)?.LetIn();
             seen = response.Header.Revision;
             if (response.Responses[0].ResponseRange.Kvs is [var first])
-                return await TellLeaderAsync(first, seen, permit, responses, cancellationToken);
+                return await TellLeaderAsync(first, seen, authorization, responses, cancellationToken);
         }
         finally
         {
@@ -86,18 +90,18 @@ sealed class ElectionObservers(
             return null;
         using var held = await HoldAsync(put, http, cancellationToken);
         var next = KeyValue.Parser.ParseFrom(put.KeyValue.Span);
-        return await TellLeaderAsync(next, seen, permit, responses, cancellationToken);
+        return await TellLeaderAsync(next, seen, authorization, responses, cancellationToken);
     }
 
     async Task<OwnWatch> TellLeaderAsync(
         KeyValue leader,
         long seen,
-        LastingPermit permit,
+        StreamAuthorization authorization,
         IServerStreamWriter<LeaderResponse> responses,
         CancellationToken cancellationToken
     )
     {
-        permit.Require();
+        authorization.Require();
         seen = Math.Max(seen, leader.ModRevision);
         await SendAsync(leader, seen, responses, cancellationToken);
         return line.WatchKey(leader.Key, seen + 1);
@@ -120,14 +124,14 @@ sealed class ElectionObservers(
     async Task FollowAsync(
         OwnWatch watch,
         HttpContext http,
-        LastingPermit permit,
+        StreamAuthorization authorization,
         IServerStreamWriter<LeaderResponse> responses,
         CancellationToken cancellationToken
     )
     {
         while (await watch.NextAsync(cancellationToken) is { } events)
         {
-            permit.Require();
+            authorization.Require();
             foreach (var change in events)
             {
                 if (change.IsDelete)

@@ -142,7 +142,8 @@ sealed class WaitingLine(
             if (response.Responses[0].ResponseRange.Kvs is not [var before])
                 return new(response.Header, null);
             caller.Request?.Enter(RequestSteps.Clients);
-            await DeletedAsync([before.Key, key], response.Header.Revision + 1, caller.Aborted);
+            if (await DeletedAsync(before.Key, key, response.Header.Revision + 1, caller) is { } denied)
+                return new(null, denied);
             caller.Request?.Enter(RequestSteps.Working);
         }
     }
@@ -153,12 +154,33 @@ sealed class WaitingLine(
     public OwnWatch WatchLine(ByteString name, long start) =>
         new(feed, start, WatchRange.Of(Prefix(name).Span, EndOf(name).Span));
 
-    /// <summary>When one of the keys is gone.</summary>
-    async Task DeletedAsync(ByteString[] keys, long start, CancellationToken cancellationToken)
+    /// <summary>Waits until one of the two keys is deleted. Returns the rejection if the caller loses access to its
+    /// own key.</summary>
+    async Task<Answer?> DeletedAsync(ByteString predecessor, ByteString own, long start, Caller caller)
     {
-        using var watch = new OwnWatch(feed, start, keys.Select(key => WatchRange.Of(key.Span, [])));
-        // Null is compaction: the caller looks again.
-        while (await watch.NextAsync(cancellationToken) is { } events && !events.Any(e => e.IsDelete)) { }
+        var required = RequiredAccess.Restore(own, ByteString.Empty);
+        using var watch = new OwnWatch(feed, start, WatchRange.Of(predecessor.Span, []), WatchRange.Of(own.Span, []));
+        var bearer = await access.AdmitAsync(caller.Http, required);
+        if (bearer.Error != StoreError.None)
+            return Refuse(bearer.Error);
+        using var authorization = access.Streams.Open();
+        authorization.Grant(bearer);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(caller.Aborted, authorization.Revoked);
+        try
+        {
+            // Null means that events were compacted: the caller reads the queue again.
+            while (await watch.NextAsync(ended.Token) is { } events && !events.Any(e => e.IsDelete)) { }
+        }
+        catch (OperationCanceledException) when (!caller.Aborted.IsCancellationRequested)
+        {
+            // The caller keeps its place in the queue if the permission that it lost was an unrelated one.
+        }
+        if (
+            !authorization.IsValid
+            && await access.AdmitAsync(caller.Http, required) is { Error: not StoreError.None } denied
+        )
+            return Refuse(denied.Error);
+        return null;
     }
 
     async Task<Step<TxnResponse>> RunAsync(TxnRequest request, Caller caller)

@@ -32,7 +32,7 @@ public sealed class RangeStreams(
     )
     {
         StoreMetrics.Ranges.Add();
-        using var client = ClientStream.Open(context, loop, leaderLoss, lifetime);
+        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime);
         try
         {
             var error = RangeChunks.Check(request);

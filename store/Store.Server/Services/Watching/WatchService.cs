@@ -28,23 +28,22 @@ public sealed class WatchService(
         ServerCallContext context
     )
     {
-        using var client = ClientStream.Open(context, loop, leaderLoss, lifetime);
+        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime);
         var http = context.GetHttpContext();
-        var permit = new LastingPermit(() => loop.View.Auth);
         using var session = new WatchSession(
             feed,
             OutputOf(http),
             time,
             options.WatchProgressInterval,
             WatchLimits.Default,
-            () => permit.Holds
+            () => client.Authorization.IsValid
         )
         {
             Turns = sharing.TurnsOf(http),
             TurnsOnDisk = sharing.PastEventsOf(http),
             Room = new(ConnectedClient.Of(http), options.Memory.Watchers),
         };
-        var receiving = ReceiveAsync(session, requestStream, permit, context, client);
+        var receiving = ReceiveAsync(session, requestStream, context, client);
         try
         {
             await session.RunAsync(client.Ended);
@@ -62,7 +61,6 @@ public sealed class WatchService(
         await receiving;
         if (client.WhyEnded is { } why)
             throw StatusMapping.ToException(why);
-        permit.Require();
     }
 
     WatchOutput OutputOf(HttpContext http) =>
@@ -80,30 +78,21 @@ public sealed class WatchService(
     /// on (GHSA-xg4h-6gfc-h4m8 took the one for the other). Whoever may not do it hears so in the answer to this
     /// request; the stream goes on.
     /// </summary>
-    async ValueTask<StoreError> WhyDeniedAsync(WatchRequest request, LastingPermit permit, ServerCallContext context)
+    async ValueTask<StoreError> WhyDeniedAsync(WatchRequest request, ServerCallContext context)
     {
         if (request.CreateRequest is not { } create)
             return StoreError.None;
-        var error = await WhyDeniedAsync(create, permit, context);
+        var error = await WhyDeniedAsync(create, context);
         if (options.Audit is not null)
             AuditedCall.Of(context.GetHttpContext())?.Begin(create, error);
         return error;
     }
 
-    async ValueTask<StoreError> WhyDeniedAsync(
-        WatchCreateRequest create,
-        LastingPermit permit,
-        ServerCallContext context
-    )
+    async ValueTask<StoreError> WhyDeniedAsync(WatchCreateRequest create, ServerCallContext context)
     {
         var key = create.Key.IsEmpty ? ByteString.CopyFrom(0) : create.Key;
-        var bearer = await access.AdmitAsync(context.GetHttpContext(), RequiredAccess.Read(key, create.RangeEnd));
-        if (bearer.Error == StoreError.None)
-        {
-            permit.Give(bearer);
-            StreamRequests.LetIn(context.GetHttpContext(), bearer.Credentials);
-        }
-        return bearer.Error;
+        var required = RequiredAccess.Read(key, create.RangeEnd);
+        return (await access.AdmitToStreamAsync(context.GetHttpContext(), required)).Error;
     }
 
     /// <summary>A client that has closed its side may go on listening; one that breaks the protocol ends the stream
@@ -111,7 +100,6 @@ public sealed class WatchService(
     async Task ReceiveAsync(
         WatchSession session,
         IAsyncStreamReader<WatchRequest> requests,
-        LastingPermit permit,
         ServerCallContext context,
         ClientStream client
     )
@@ -121,7 +109,7 @@ public sealed class WatchService(
             while (await requests.MoveNext(client.Ended))
                 await session.ReceiveAsync(
                     requests.Current,
-                    await WhyDeniedAsync(requests.Current, permit, context),
+                    await WhyDeniedAsync(requests.Current, context),
                     client.Ended
                 );
         }

@@ -6,42 +6,42 @@ using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 namespace Store.Server.Tests;
 
 /// <summary>Nothing is looked at while a client does not read: then permissions may come and go unseen.</summary>
-public sealed class LastingPermitTests
+public sealed class StreamAuthorizationTests
 {
     [Fact]
     public void What_was_allowed_later_and_is_taken_away_again_ends_the_stream()
     {
         var now = Allowing("a");
-        var permit = new LastingPermit(() => now);
-        permit.Give(Admitted(now));
+        using var permit = new StreamAuthorizations(() => now).Open();
+        permit.Grant(Admitted(now));
         now = Allowing("a", "x");
-        permit.Give(Admitted(now));
+        permit.Grant(Admitted(now));
         now = Allowing("a");
-        Assert.False(permit.Holds);
+        Assert.False(permit.IsValid);
     }
 
     [Fact]
     public void What_was_taken_away_when_something_else_was_allowed_ends_the_stream()
     {
         var now = Allowing("a");
-        var permit = new LastingPermit(() => now);
-        permit.Give(Admitted(now));
+        using var permit = new StreamAuthorizations(() => now).Open();
+        permit.Grant(Admitted(now));
         now = Allowing("x");
-        permit.Give(Admitted(now));
+        permit.Grant(Admitted(now));
         now = Allowing("a", "x");
-        Assert.False(permit.Holds);
+        Assert.False(permit.IsValid);
     }
 
     [Fact]
     public void What_comes_and_goes_without_being_used_ends_nothing()
     {
         var now = Allowing("a");
-        var permit = new LastingPermit(() => now);
-        permit.Give(Admitted(now));
+        using var permit = new StreamAuthorizations(() => now).Open();
+        permit.Grant(Admitted(now));
         foreach (var later in new[] { Allowing("a", "x"), Allowing("a") })
         {
             now = later;
-            Assert.True(permit.Holds);
+            Assert.True(permit.IsValid);
         }
     }
 
