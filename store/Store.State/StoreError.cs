@@ -96,10 +96,13 @@ public enum StoreError
     /// <summary>The caller of a long-lived call has lost a permission since it was admitted.</summary>
     AuthorizationRevoked,
 
-    /// <summary>Between members: the disk of the one that answers does not give back what was written to it.</summary>
-    StateDamaged,
+    /// <summary>The request needs data that is corrupt on this member, and no healthy member is available.</summary>
+    StateCorrupt,
 
-    /// <summary>Of a member whose state differs from the others' and is being rebuilt: they go on. etcd stops them
-    /// all.</summary>
-    MemberDiverged,
+    /// <summary>The command was applied, but values that its response should contain are corrupt here.</summary>
+    ResponseCorrupt,
+
+    /// <summary>This member's state is corrupt or has diverged, and is being replaced. Other members keep serving.
+    /// </summary>
+    MemberRebuilding,
 }

@@ -1,11 +1,12 @@
 using Store.Protocol;
+using Store.State;
 
 namespace Store.Storage;
 
 /// <summary>The disk holds data that cannot be used, or rejects a write. The message names the file and says what to
 /// do.</summary>
 public sealed class StorageException(ExitCode exitCode, string message, Exception? inner = null)
-    : Exception(message, inner)
+    : EngineException(message, inner)
 {
     public StorageException(string message)
         : this(ExitCode.Failure, message) { }

@@ -28,6 +28,26 @@ public static class StorageFaults
             _ => ExitCode.Failure,
         };
 
+    /// <summary>Whether the disk fails to return stored data. Unlike <see cref="Classify"/> this includes a read that
+    /// ends with EIO: a bad sector is repaired by the same rebuild as a flipped bit.</summary>
+    internal static bool IsUnreadable(Exception exception) =>
+        exception switch
+        {
+            RocksException rocks => IsUnreadable(rocks.Message),
+            FileNotFoundException or DirectoryNotFoundException or EndOfStreamException or InvalidDataException => true,
+            IOException => exception.HResult is LibC.NoSuchFile or LibC.InputOutputError,
+            _ => false,
+        };
+
+    internal static bool IsUnreadable(string rocksStatus) =>
+        OfRocksStatus(rocksStatus) == ExitCode.DataCorrupt
+        || (
+            rocksStatus.Contains(Marshal.GetPInvokeErrorMessage(LibC.InputOutputError), StringComparison.Ordinal)
+            && ReadOperations.Any(operation => rocksStatus.Contains(operation, StringComparison.Ordinal))
+        );
+
+    static readonly string[] ReadOperations = ["While pread", "While reading", "for random read"];
+
     internal static ExitCode OfErrno(int errno) =>
         SystemErrors.Where(error => error.Errno == errno).Select(error => error.Code).FirstOrDefault(ExitCode.IOError);
 

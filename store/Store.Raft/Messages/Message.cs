@@ -107,6 +107,24 @@ public abstract record Message(NodeId From, NodeId To, Term Term)
     /// <summary>A member whose state has proved wrong asks the leader for its own, applied at least up to the index.
     /// Where nobody leads it asks everybody.</summary>
     public sealed record StateRequest(NodeId From, NodeId To, Term Term, LogIndex Applied) : Message(From, To, Term);
+
+    /// <summary>Reports that the state of <paramref name="Member"/> must be replaced. It is repeated for as long as it
+    /// holds, so a lost report or a change of leader loses nothing.</summary>
+    public sealed record CorruptionReport(NodeId From, NodeId To, Term Term, NodeId Member, CorruptionKind Kind)
+        : Message(From, To, Term);
+}
+
+public enum CorruptionKind : byte
+{
+    /// <summary>The sender has corrupt files, but can still apply entries.</summary>
+    Files,
+
+    /// <summary>The sender cannot apply entries any more.</summary>
+    Halted,
+
+    /// <summary>A comparison by the sender found that the member differs from the majority. Without a member: there
+    /// is no majority.</summary>
+    Diverged,
 }
 
 /// <summary>An entry before it has a place in the log.</summary>

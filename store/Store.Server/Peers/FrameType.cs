@@ -20,6 +20,7 @@ enum FrameType : byte
     HashQuestion = 16,
     HashAnswer = 17,
     StateRequest = 18,
+    CorruptionReport = 19,
     RecoveryRequest = 20,
     RecoveryReply = 21,
 

@@ -94,6 +94,11 @@ static class MessageCodec
                 Begin(frames, FrameType.StateRequest, m);
                 frames.WriteLong(m.Applied.Value);
                 break;
+            case Message.CorruptionReport m:
+                Begin(frames, FrameType.CorruptionReport, m);
+                frames.WriteLong(m.Member.Value);
+                frames.WriteByte((byte)m.Kind);
+                break;
             // InstallSnapshot is made by the receiving member once the files have arrived; it is never on the wire.
             default:
                 throw new UnreachableException();
@@ -143,6 +148,13 @@ static class MessageCodec
             FrameType.HashQuestion => new Message.HashQuestion(from, to, term, new(reader.Long())),
             FrameType.HashAnswer => new Message.HashAnswer(from, to, term, new(reader.Long()), reader.Long()),
             FrameType.StateRequest => new Message.StateRequest(from, to, term, new(reader.Long())),
+            FrameType.CorruptionReport => new Message.CorruptionReport(
+                from,
+                to,
+                term,
+                new(reader.Long()),
+                (CorruptionKind)reader.Byte()
+            ),
             _ => throw new InvalidDataException($"frame of unknown type {(byte)type}"),
         };
     }

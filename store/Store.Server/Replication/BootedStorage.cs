@@ -145,7 +145,7 @@ sealed record BootedStorage(
     {
         var identity = new DataOwner(clusterId, self);
         var started = Stopwatch.GetTimestamp();
-        var storage = data.OpenStorage(identity, NodeOptions.Wal(options, logger), NodeOptions.Rocks(options));
+        var storage = data.OpenStorage(identity, NodeOptions.Wal(options, logger), NodeOptions.Rocks(options, logger));
         Server.Log.BackendOpened(logger, data.Path, FlagSyntax.Duration(Stopwatch.GetElapsedTime(started)));
         try
         {

@@ -96,6 +96,17 @@ sealed class EngineFlusher : IDisposable
             (engine, durable, newest, index, isWanted) = (replacement, durableUpTo, null, default, false);
     }
 
+    /// <summary>The saved index was deleted: saves a new one if that is worthwhile.</summary>
+    public void IndexLost()
+    {
+        lock (gate)
+        {
+            index = default;
+            if (newest is not null)
+                Want();
+        }
+    }
+
     /// <summary>For a member that stops in order, after <see cref="Dispose"/>: its next start reads few rows.</summary>
     public void SaveForNextStart()
     {
@@ -147,6 +158,13 @@ sealed class EngineFlusher : IDisposable
         catch (ObjectDisposedException)
         {
             // Replaced by a snapshot in the meantime.
+            return;
+        }
+        catch (StorageException e) when (e.IsCorruption)
+        {
+            // The engine has recorded it. Nothing became durable, so the log is kept.
+            lock (gate)
+                isWanted &= engine != target;
             return;
         }
         bool isOld;

@@ -28,7 +28,7 @@ sealed class LatenessLogLines(TimeProvider time, LoopOptions options, ILogger lo
 
     public void TellRead(StoreError error)
     {
-        if (error is not (StoreError.Stopped or StoreError.MemberDiverged) && failedReads.MaySay())
+        if (error is not (StoreError.Stopped or StoreError.MemberRebuilding) && failedReads.MaySay())
             Log.ReadIndexTimedOut(logger, FlagSyntax.Duration(options.RequestTimeout));
     }
 

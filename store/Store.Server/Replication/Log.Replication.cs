@@ -167,15 +167,6 @@ static partial class Log
     public static partial void PeerDiverged(ILogger logger, string member, ulong index);
 
     [LoggerMessage(
-        Level = LogLevel.Information,
-        Message = "the state of a member that differed agrees with the other members' again"
-    )]
-    public static partial void MemberConverged(ILogger logger, string member, ulong index);
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "the state of this member cannot be read as a whole")]
-    public static partial void StateDamaged(ILogger logger, string error);
-
-    [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "clients are let in without the check at start: there is no leader, and nothing to compare with"
     )]

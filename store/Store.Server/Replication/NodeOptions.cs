@@ -52,9 +52,14 @@ static class NodeOptions
 
     /// <summary>etcd's "backend commit" is what an apply waits for: here the engine's write. A flush runs beside it and
     /// holds nobody up.</summary>
-    public static RocksOptions Rocks(ServerOptions options) =>
+    public static RocksOptions Rocks(ServerOptions options, ILogger logger) =>
         new()
         {
+            Corrupted = problem =>
+            {
+                StoreMetrics.CorruptionsDetected.Add();
+                Log.StateCorrupt(logger, problem);
+            },
             BlockCacheBytes = options.Memory.Blocks,
             MemtableBytes = options.Memory.Memtable,
             Committed = duration => StoreMetrics.BackendCommitSeconds.Record(duration.TotalSeconds),

@@ -29,10 +29,10 @@ public sealed partial class ReplicaLoop
     bool CompactSome(int rows)
     {
         if (!replica.State.IsCompacting)
-            return replica.State.CompactSome(rows);
+            return replica.CompactSome(rows);
         var began = time.GetTimestamp();
         compactionSince ??= began;
-        var isLeft = replica.State.CompactSome(rows, DeletableUpTo());
+        var isLeft = replica.CompactSome(rows, DeletableUpTo());
         var step = time.GetElapsedTime(began);
         // The last step ends before it has looked at so many rows.
         if (isLeft)

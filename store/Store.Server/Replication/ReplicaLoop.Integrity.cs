@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
-using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 using Store.State;
 using Store.Storage;
 
 namespace Store.Server;
 
-/// <content>What the log says of members that have diverged from the others: told to the operator, and to
-/// whoever reads this member's state.</content>
+/// <content>Publishes the condition of this member's state, and compares the content of all members.</content>
 public sealed partial class ReplicaLoop
 {
     /// <summary>Reading everything takes its time.</summary>
@@ -17,16 +15,26 @@ public sealed partial class ReplicaLoop
     static readonly TimeSpan WithheldPause = TimeSpan.FromMinutes(1);
 
     ImmutableSortedSet<NodeId> diverged = [];
+    ImmutableSortedSet<NodeId> corrupted = [];
+    volatile StateCondition condition;
+    volatile bool unrepairable;
     CancellationTokenSource distrusted = new();
 
-    /// <summary>Cancelled when this member's state has proved wrong: streams that tell of it must end. Another one
-    /// afterwards: ask for each stream.</summary>
+    public StateCondition Condition => condition;
+
+    /// <summary>The error for a request that has hit corrupt data. Clients retry the first kind on another member.
+    /// </summary>
+    internal StoreError CorruptReadError =>
+        unrepairable || view.Cluster.Members.Count == 1 ? StoreError.StateCorrupt : StoreError.MemberRebuilding;
+
+    /// <summary>Canceled when this member stops applying because of its state, so that its streams end. The token is
+    /// replaced afterwards: get it for each stream.</summary>
     internal CancellationToken Distrusted => Volatile.Read(ref distrusted).Token;
 
     /// <summary>
     /// At the leader: reads everything that members hold at the present revision and compares it (HashKV). The running
     /// hash tells whether members have applied the same; this finds what changed on a disk afterwards, behind the back
-    /// of every checksum. A state that cannot be read has diverged, too.
+    /// of every checksum. A member that cannot read its state is left out: it reports that itself.
     /// </summary>
     /// <returns>False if this member is not the leader, or loses its leadership meanwhile.</returns>
     internal Task<bool> CompareContentAsync(CancellationToken cancellationToken) =>
@@ -39,9 +47,9 @@ public sealed partial class ReplicaLoop
             return false;
         var comparison = new StateComparison(published.Applied);
         var own = await HashAsync(published, published.Revision, cancellationToken);
-        if (own.Error is not (StoreError.None or StoreError.StateDamaged))
+        if (own.Error != StoreError.None)
             return false;
-        comparison.Tell(now.Id, HashOf(own));
+        comparison.Tell(now.Id, own.Hash);
         var others = now.Config.Voters.Concat(now.Config.Learners).Where(member => member != now.Id).ToList();
         var answers = await Task.WhenAll(
             others.Select(member => HashKvOfAsync(member, published.Revision, cancellationToken))
@@ -49,32 +57,13 @@ public sealed partial class ReplicaLoop
         for (var i = 0; i < others.Count; i++)
         {
             // Compacted in between: what is gone cannot be compared.
-            if (
-                answers[i] is { } told
-                && (
-                    told.Error == StoreError.StateDamaged
-                    || (told.Error == StoreError.None && told.Compacted == own.Compacted)
-                )
-            )
-                comparison.Tell(others[i], HashOf(told));
+            if (answers[i] is { Error: StoreError.None } told && told.Compacted == own.Compacted)
+                comparison.Tell(others[i], told.Hash);
         }
 
         var verdict = comparison.Judge(now.Config);
         Log.ContentCompared(logger, published.Revision.Value, comparison.Count, verdict.Diverged.Count);
-        if (verdict.Diverged.Count > 0)
-            await AskAsync(replica =>
-            {
-                replica.ReportDiverged(verdict.Diverged);
-                return true;
-            });
-        if (verdict.Undecidable)
-            await ProposeAsync(
-                new()
-                {
-                    Alarm = new() { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt },
-                },
-                cancellationToken
-            );
+        Post(replica => replica.ReportDiverged(verdict.Undecidable ? [NodeId.None] : verdict.Diverged));
         return true;
     }
 
@@ -110,17 +99,16 @@ public sealed partial class ReplicaLoop
         return await HashAsync(View, revision, cancellationToken);
     }
 
-    /// <summary>StateDamaged where the disk does not give back what was written.</summary>
+    /// <summary>Returns StateCorrupt if the state cannot be read.</summary>
     async Task<HashResult> HashAsync(StateView view, Revision revision, CancellationToken cancellationToken)
     {
         try
         {
             return await Task.Run(() => view.HashKv(revision), cancellationToken);
         }
-        catch (StorageException e)
+        catch (StorageException)
         {
-            Log.StateDamaged(logger, e.Message);
-            return new(StoreError.StateDamaged, 0, view.Compacted, revision, view.Revision);
+            return new(StoreError.StateCorrupt, 0, view.Compacted, revision, view.Revision);
         }
         catch (ObjectDisposedException)
         {
@@ -128,8 +116,6 @@ public sealed partial class ReplicaLoop
             return new() { Error = StoreError.Stopped };
         }
     }
-
-    static ulong? HashOf(HashResult told) => told.Error == StoreError.None ? told.Hash : null;
 
     async Task<HashResult?> HashKvOfAsync(NodeId member, Revision revision, CancellationToken cancellationToken)
     {
@@ -165,35 +151,50 @@ public sealed partial class ReplicaLoop
             return;
         }
         replica.ReportSnapshot(to, LogIndex.Zero, delivered: false);
-        if (withheld.MaySay())
+        if (replica.Condition == StateCondition.Healthy && !replica.State.IsCorrupt && withheld.MaySay())
             Log.SnapshotWithheld(logger, to.ToString());
     }
 
     void FollowVerdicts(StateView published)
     {
-        var now = published.Cluster.Diverged;
-        if (ReferenceEquals(now, diverged))
+        var cluster = published.Cluster;
+        if (ReferenceEquals(cluster.Diverged, diverged) && ReferenceEquals(cluster.Corrupted, corrupted))
             return;
-        var (found, healed) = (now.Except(diverged), diverged.Except(now));
-        diverged = now;
-        foreach (var member in found)
+        foreach (var member in cluster.Diverged.Except(diverged))
         {
-            if (member != status.Id)
-                Log.PeerDiverged(logger, member.ToString(), published.Applied.Value);
+            if (member == status.Id)
+                Log.Diverged(logger, member.ToString(), published.Applied.Value);
             else
-                Distrust(published);
+                Log.PeerDiverged(logger, member.ToString(), published.Applied.Value);
         }
-
-        foreach (var member in healed)
-            Log.MemberConverged(logger, member.ToString(), published.Applied.Value);
+        foreach (var member in cluster.Corrupted.Except(corrupted).Remove(status.Id))
+            Log.PeerCorrupt(logger, member.ToString(), published.Applied.Value);
+        foreach (var member in diverged.Union(corrupted).Where(member => !cluster.NeedsRebuild(member)))
+            Log.CorruptAlarmCleared(logger, member.ToString(), published.Applied.Value);
+        (diverged, corrupted) = (cluster.Diverged, cluster.Corrupted);
     }
 
-    void Distrust(StateView published)
+    /// <summary>After a new view is published, so that the view of a replaced state is never served.</summary>
+    void FollowCondition()
     {
-        Log.Diverged(logger, status.Id.ToString(), published.Applied.Value);
-        var ended = Interlocked.Exchange(ref distrusted, new());
-        // On the pool: what ends is not the loop's work. The source is left to the collector, streams may still hold
-        // its token.
-        _ = ended.CancelAsync();
+        var (before, wasUnrepairable) = (condition, unrepairable);
+        if (replica.Condition == before && replica.IsUnrepairable == wasUnrepairable)
+            return;
+        (unrepairable, condition) = (replica.IsUnrepairable, replica.Condition);
+        StoreMetrics.StateCorrupt.Set(condition == StateCondition.Healthy ? 0 : 1);
+        StoreMetrics.StateUnrepairable.Set(unrepairable ? 1 : 0);
+        if (unrepairable && condition == StateCondition.Halted)
+            Log.StateHalted(logger);
+        else if (unrepairable)
+            Log.StateUnrepairable(logger);
+        if (condition == before)
+            return;
+        if (condition == StateCondition.Healthy)
+            Log.StateHealthy(logger);
+        else if (condition == StateCondition.Rebuilding)
+            Log.StateRebuilding(logger);
+        // The callbacks run on the thread pool. The source is not disposed: streams may still hold its token.
+        if (condition is StateCondition.Rebuilding or StateCondition.Halted)
+            _ = Interlocked.Exchange(ref distrusted, new()).CancelAsync();
     }
 }

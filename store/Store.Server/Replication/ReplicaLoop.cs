@@ -126,7 +126,11 @@ public sealed partial class ReplicaLoop : IDisposable
 
     internal Action<Exception> Failed { get; set; } = _ => { };
 
-    internal void Start() => thread.Start();
+    internal void Start()
+    {
+        FollowCondition();
+        thread.Start();
+    }
 
     /// <summary>Proposes the command under a fresh request id and waits until it is applied here. Never throws for
     /// expected outcomes.</summary>
@@ -307,6 +311,7 @@ public sealed partial class ReplicaLoop : IDisposable
         var now = replica.Status;
         FollowLeadership(now);
         status = now;
+        FollowCondition();
         news.Tell(status, diskHangs);
         if (status.Leader != knownLeader)
             TellLeadership();

@@ -304,7 +304,7 @@ public sealed class StoreNode : IAsyncDisposable
             using var installing = received;
             StoreMetrics.SnapshotsApplying.Set(1);
             var (started, metadata) = (time.GetTimestamp(), received.Metadata);
-            var installed = data.Snapshots.Install(received, NodeOptions.Rocks(options));
+            var installed = data.Snapshots.Install(received, NodeOptions.Rocks(options, logger));
             var replaced = Interlocked.Exchange(ref engine, installed);
             flusher.Replace(installed, metadata.Index);
             Loop.Restored(StateMachine.Open(installed, NodeOptions.State(options)));

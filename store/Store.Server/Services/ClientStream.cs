@@ -58,8 +58,8 @@ sealed class ClientStream : IDisposable
             throw StatusMapping.ToException(StoreError.NoLeader);
         // The token first: a verdict that comes between is then noticed by one or the other.
         var distrusted = loop.Distrusted;
-        if (loop.HasDiverged)
-            throw StatusMapping.ToException(StoreError.MemberDiverged);
+        if (loop.IsRebuilding)
+            throw StatusMapping.ToException(StoreError.MemberRebuilding);
         return new(
             context,
             lifetime.ApplicationStopping,
@@ -80,7 +80,7 @@ sealed class ClientStream : IDisposable
     public StoreError? WhyEnded =>
         context.CancellationToken.IsCancellationRequested ? StoreError.WatchCanceled
         : stopping.IsCancellationRequested ? StoreError.Stopped
-        : distrusted.IsCancellationRequested ? StoreError.MemberDiverged
+        : distrusted.IsCancellationRequested ? StoreError.MemberRebuilding
         : leaderLost.IsCancellationRequested ? StoreError.NoLeader
         : !Authorization.IsValid ? StoreError.AuthorizationRevoked
         : null;

@@ -86,6 +86,9 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         {
             using var turn = await TakeTurnToSearchAsync(request, caller);
             view = loop.View.Pin();
+            // A response cannot end with an error status in the middle of its message.
+            if (loop.Condition != StateCondition.Healthy)
+                await Task.Run(() => RangeRows.ReadThrough(view, request, memory.Budget), caller.Aborted);
             var error = RangeRows.Begin(view, request, memory.Budget, out var range);
             if (error != StoreError.None)
                 return error;
@@ -206,7 +209,12 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
             return answer;
         // `physical` asks for the space, too: the loop deletes in small pieces between its other work.
         while (await loop.AskAsync(static replica => replica.State.IsCompacting))
+        {
+            // Deleting is paused while the state is corrupt.
+            if (loop.Condition != StateCondition.Healthy)
+                return loop.CorruptReadError;
             await Task.Delay(CompactionPollInterval, caller.Aborted);
+        }
         return answer;
     }
 
@@ -263,16 +271,12 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         caller.Sign(command);
         if (command.CalculateSize() > options.RequestBytesMax)
             return new(StoreError.RequestTooLarge);
-        if (loop.WhyCorrupt is not StoreError.None and var corrupt)
-            return new(corrupt);
         return loop.AnswerAsync(loop.ProposeAsync(command, caller.Request), identity, headerOf);
     }
 
     /// <summary>Learners serve serializable ranges alone.</summary>
     async ValueTask<StoreError> ReadyToReadAsync(bool serializable, Caller caller)
     {
-        if (loop.HasDiverged)
-            return StoreError.MemberDiverged;
         if (!serializable)
         {
             if (loop.IsLearner)

@@ -135,8 +135,6 @@ sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, Admission m
     {
         if (loop.IsLearner)
             return new(StoreError.NotSupportedForLearner);
-        if (loop.WhyCorrupt is not StoreError.None and var corrupt)
-            return new(corrupt);
         return loop.ProposeAsync(command, caller, identity, headerOf);
     }
 

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 using Store.State;
 
@@ -21,25 +23,23 @@ static class LoopQueries
             }
         }
 
-        /// <summary>Why nothing may be written: all are stopped by a CORRUPT alarm, or this member has diverged from
-        /// the others.</summary>
-        public StoreError WhyCorrupt
+        /// <summary>The member serves no client requests until its state is replaced.</summary>
+        public bool IsRebuilding => loop.Condition == StateCondition.Rebuilding;
+
+        /// <summary>The active alarms. A member that does not apply entries never sees its own in the log.</summary>
+        public ImmutableArray<AlarmMember> Alarms
         {
             get
             {
-                var cluster = loop.View.Cluster;
-                if (cluster.Alarms.IsEmpty)
-                    return StoreError.None;
-                if (cluster.IsCorrupt)
-                    return StoreError.CorruptCluster;
-                return loop.HasDiverged ? StoreError.MemberDiverged : StoreError.None;
+                var (cluster, self) = (loop.View.Cluster, loop.Status.Id);
+                return loop.Condition == StateCondition.Healthy || cluster.HasCorruptAlarm(self)
+                    ? cluster.Alarms
+                    : cluster.Alarms.Add(new() { MemberID = self.Value, Alarm = AlarmType.Corrupt });
             }
         }
 
-        public bool IsCorrupt => loop.WhyCorrupt != StoreError.None;
-
-        /// <summary>Nothing may be read from this member's state, either.</summary>
-        public bool HasDiverged => loop.View.Cluster.Diverged.Contains(loop.Status.Id);
+        /// <summary>This member's state is not healthy, or a CORRUPT alarm stops the whole cluster.</summary>
+        public bool IsCorrupt => loop.Condition != StateCondition.Healthy || loop.View.Cluster.IsCorrupt;
 
         /// <summary>The same for a caller, whose request tells what it waits for.</summary>
         public async ValueTask<StoreError> ReadIndexAsync(Caller caller)

@@ -62,9 +62,8 @@ sealed class MaintenanceService(
             (response.LastLogTerm, response.LastLogIndex) = (raft.LastTerm.Value, raft.LastIndex.Value);
             response.LastWriteMs = new DateTimeOffset(lastWrite()).ToUnixTimeMilliseconds();
         }
-        foreach (var alarm in view.Cluster.Alarms)
-            response.Errors.Add(TextOf(alarm));
-        response.Alarms.AddRange(view.Cluster.Alarms);
+        response.Alarms.AddRange(loop.Alarms);
+        response.Errors.AddRange(response.Alarms.Select(TextOf));
         return new(Answer.Of(response));
     }
 

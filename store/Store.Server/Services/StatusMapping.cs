@@ -165,10 +165,21 @@ public static class StatusMapping
         },
         {
             // Unavailable: etcd's clients go to another member, and their watches with them.
-            StoreError.MemberDiverged,
-            Row(StatusCode.Unavailable, "the state of this member differs and is being rebuilt: ask another member")
+            StoreError.MemberRebuilding,
+            Row(StatusCode.Unavailable, "the state of this member is corrupt and is being rebuilt; use another member")
         },
-        { StoreError.StateDamaged, new(StatusCode.DataLoss, "the disk of this member has damaged its state") },
+        {
+            StoreError.StateCorrupt,
+            Row(
+                StatusCode.DataLoss,
+                "the request needs data that is corrupt on this member, and no healthy member is available; try another"
+                    + " member, restore a backup, or run store salvage"
+            )
+        },
+        {
+            StoreError.ResponseCorrupt,
+            Row(StatusCode.DataLoss, "the request was applied, but values for its response are corrupt on this member")
+        },
     }.ToFrozenDictionary();
 
     /// <summary>Every error of the store; <see cref="StoreError.None"/> is OK.</summary>

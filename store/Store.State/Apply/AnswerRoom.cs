@@ -32,8 +32,14 @@ sealed class AnswerRoom(long costMax)
     /// <summary>Something was left out: the answer is worth nothing.</summary>
     public bool IsExceeded { get; private set; }
 
+    /// <summary>A row that only the response needs could not be read.</summary>
+    public bool IsCorrupt { get; private set; }
+
     /// <summary>For the next command.</summary>
-    public void Open(bool isAwaited) => (IsAwaited, Left, IsExceeded) = (isAwaited, costMax, false);
+    public void Open(bool isAwaited) => (IsAwaited, Left, IsExceeded, IsCorrupt) = (isAwaited, costMax, false, false);
+
+    /// <summary>Gives up the response, so that the command is applied without reading more rows for it.</summary>
+    public void AbandonAsCorrupt() => (IsExceeded, IsCorrupt) = (true, true);
 
     /// <summary>False: leave the row out.</summary>
     public bool Take(int keyValueBytes)

@@ -77,7 +77,7 @@ sealed class CommandRunner(
         quota.Settle(quotaBytes);
         // The command is done all the same: here its answer alone can be given up.
         if (error == StoreError.None && room.IsExceeded)
-            error = StoreError.AnswerTooLarge;
+            error = room.IsCorrupt ? StoreError.ResponseCorrupt : StoreError.AnswerTooLarge;
         return new(index, requestId, error, new(store.Revision), error == StoreError.None ? response : null);
     }
 
@@ -244,6 +244,8 @@ sealed class CommandRunner(
     {
         if (verdict.Healed)
             cluster.Converge(new(verdict.MemberId));
+        else if (verdict.Corrupt)
+            cluster.MarkCorrupt(new(verdict.MemberId));
         else
             cluster.Diverge(new(verdict.MemberId));
         return StoreError.None;

@@ -24,16 +24,16 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, AnswerRoom room)
         var old = request.IgnoreValue || request.IgnoreLease || request.PrevKv ? store.Find(request.Key) : null;
         var withPrevious = request.PrevKv && old is not null && HasRoomFor(old.Value);
         var oldRow =
-            old is not null && (request.IgnoreValue || withPrevious)
-                ? store.RowOf(old.Value)
-                : default(ReadOnlyMemory<byte>?);
+            request.IgnoreValue ? store.RowOf(old!.Value)
+            : withPrevious ? RowForResponse(old!.Value)
+            : null;
         var value = request.IgnoreValue ? Row.Fields(oldRow!.Value.Span).Value : request.Value;
         var lease = request.IgnoreLease ? old!.Value.Change.Lease : request.Lease;
         store.Put(request.Key, value, lease, out var previous);
         Reattach(request.Key, previous, lease);
         var response = new PutResponse { Header = Responses.Header(store.Reader.Current) };
-        if (withPrevious)
-            response.PrevKv = Responses.KeyValueOf(oldRow!.Value);
+        if (withPrevious && oldRow is { } row)
+            response.PrevKv = Responses.KeyValueOf(row);
         return response;
     }
 
@@ -59,9 +59,17 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, AnswerRoom room)
     {
         if (!room.IsAwaited || room.IsExceeded)
             return new();
-        var result = store.Reader.Range(request, room.Left);
-        Invariant.Require(result is not null);
-        return room.Take(result);
+        try
+        {
+            var result = store.Reader.Range(request, room.Left);
+            Invariant.Require(result is not null);
+            return room.Take(result);
+        }
+        catch (EngineException e) when (e.IsCorruption)
+        {
+            room.AbandonAsCorrupt();
+            return new();
+        }
     }
 
     public StoreError Txn(TxnRequest request, out TxnResponse? response)
@@ -89,12 +97,26 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, AnswerRoom room)
 
     void Delete(in KeyEntry entry, bool withPrevious, DeleteRangeResponse response)
     {
-        if (withPrevious && HasRoomFor(entry))
-            response.PrevKvs.Add(Responses.KeyValueOf(store.RowOf(entry)));
+        if (withPrevious && HasRoomFor(entry) && RowForResponse(entry) is { } row)
+            response.PrevKvs.Add(Responses.KeyValueOf(row));
         store.Delete(entry);
         if (entry.Change.Lease != 0)
             leases.Detach(new(entry.Change.Lease), entry.Key);
         response.Deleted++;
+    }
+
+    /// <summary>Null if the row is corrupt. That fails one response; it must not stop all later writes.</summary>
+    ReadOnlyMemory<byte>? RowForResponse(in KeyEntry entry)
+    {
+        try
+        {
+            return store.RowOf(entry);
+        }
+        catch (EngineException e) when (e.IsCorruption)
+        {
+            room.AbandonAsCorrupt();
+            return null;
+        }
     }
 
     bool HasRoomFor(in KeyEntry entry) => room.Take(RangeReader.EncodedSize(entry, keysOnly: false));

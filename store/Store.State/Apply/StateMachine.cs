@@ -93,6 +93,9 @@ public sealed partial class StateMachine
     /// <see cref="FindLease"/>.</summary>
     public IEnumerable<LeaseInfo> Leases => leases.All;
 
+    /// <inheritdoc cref="IKeyValueEngine.IsCorrupt"/>
+    public bool IsCorrupt => engine.IsCorrupt;
+
     /// <summary>Bytes that the cache of newest values holds.</summary>
     public long CachedBytes => store.CachedBytes;
 

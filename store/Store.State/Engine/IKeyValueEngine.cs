@@ -46,6 +46,10 @@ public interface IKeyValueEngine
 
     /// <summary>On disk, and in memory until it is written there.</summary>
     long AllocatedBytes { get; }
+
+    /// <summary>True once any reader, background job or verification has found corruption in this engine. It survives
+    /// a restart. Reads that do not touch the corrupt data still succeed. Never blocks.</summary>
+    bool IsCorrupt => false;
 }
 
 public interface IEngineSnapshot : IDisposable

@@ -4,14 +4,13 @@ namespace Store.State;
 
 /// <summary>
 /// One comparison of all members at one point of the log: what each says its state hashes to, and who is wrong. The
-/// majority of the voters is right; one against one, nobody can tell. A member that cannot read its state is wrong
-/// without a vote, as long as those that can agree.
+/// majority of the voters is right; one against one, nobody can tell.
 /// </summary>
 /// <example>Three voters say 7, 7 and 9: the third has diverged. Two voters say 7 and 9: undecidable. One voter says 7
-/// and a learner 9: the learner has. One of two voters says 7, and the other cannot read: the other has.</example>
+/// and a learner 9: the learner has.</example>
 public sealed class StateComparison(LogIndex index)
 {
-    readonly SortedDictionary<NodeId, ulong?> told = [];
+    readonly SortedDictionary<NodeId, ulong> told = [];
 
     public LogIndex Index => index;
 
@@ -20,14 +19,12 @@ public sealed class StateComparison(LogIndex index)
 
     public bool HasTold(NodeId member) => told.ContainsKey(member);
 
-    /// <param name="hash">Null for a state that cannot be read.</param>
-    public void Tell(NodeId member, ulong? hash) => told[member] = hash;
+    public void Tell(NodeId member, ulong hash) => told[member] = hash;
 
     public StateVerdict Judge(MembershipConfig config)
     {
         var voters = config.Voters.Where(told.ContainsKey).ToList();
         var votes = voters
-            .Where(voter => told[voter] is not null)
             .GroupBy(voter => told[voter])
             .Select(group => (Hash: group.Key, Count: group.Count()))
             .ToList();
@@ -39,14 +36,11 @@ public sealed class StateComparison(LogIndex index)
             return new([.. present[false]], [.. present[true]], Undecidable: false);
         }
 
-        if (votes.Count == 1)
-            return new([.. told.Keys.Where(member => config.Contains(member) && told[member] is null)], [], false);
         return new([], [], Undecidable: voters.Count == config.Voters.Count) { Disputed = votes.Count > 1 };
     }
 }
 
-/// <param name="Undecidable">All voters have told, and no hash has a majority: they differ, or none can read its
-/// state.</param>
+/// <param name="Undecidable">All voters have responded, and no hash has a majority.</param>
 public sealed record StateVerdict(IReadOnlyList<NodeId> Diverged, IReadOnlyList<NodeId> Agreed, bool Undecidable)
 {
     /// <summary>Voters differ, and no hash has a majority yet.</summary>

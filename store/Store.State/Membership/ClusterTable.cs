@@ -14,8 +14,10 @@ sealed class ClusterTable(AppliedBatch batch)
 {
     const byte Format = 1;
 
-    /// <summary>The value of an alarm that was raised by <see cref="Diverge"/>; others have none.</summary>
-    static ReadOnlySpan<byte> DivergedMark => [1];
+    /// <summary>Values of the alarms raised by <see cref="Diverge"/> and <see cref="MarkCorrupt"/>. Other alarms have
+    /// an empty value.</summary>
+    const byte DivergedMark = 1,
+        CorruptedMark = 2;
 
     public ClusterView View { get; private set; } = ClusterView.Empty;
 
@@ -33,6 +35,12 @@ sealed class ClusterTable(AppliedBatch batch)
     public void Restore(IKeyValueEngine engine)
     {
         IEnumerable<EngineRow> Rows(byte[] kind) => engine.Scan(Table.Meta, kind, MetaKeys.EndOf(kind));
+        ImmutableSortedSet<NodeId> Marked(byte mark) =>
+            [
+                .. Rows(MetaKeys.Alarms)
+                    .Where(row => row.Value is [var value] && value == mark)
+                    .Select(row => new NodeId(MetaKeys.NumberIn(row.Key))),
+            ];
         var version = engine.Get(Table.Meta, MetaKeys.ClusterVersion);
         View = new(
             Rows(MetaKeys.Members)
@@ -57,12 +65,8 @@ sealed class ClusterTable(AppliedBatch batch)
                 ? BinaryPrimitives.ReadUInt64BigEndian(incarnation)
                 : 0,
             FormerIncarnations = Incarnations.Decode(engine.Get(Table.Meta, MetaKeys.FormerIncarnations)),
-            Diverged =
-            [
-                .. Rows(MetaKeys.Alarms)
-                    .Where(row => row.Value.AsSpan().SequenceEqual(DivergedMark))
-                    .Select(row => new NodeId(MetaKeys.NumberIn(row.Key))),
-            ],
+            Diverged = Marked(DivergedMark),
+            Corrupted = Marked(CorruptedMark),
         };
         FollowConfig();
     }
@@ -163,18 +167,25 @@ sealed class ClusterTable(AppliedBatch batch)
     public void Diverge(NodeId member)
     {
         var marked = Config.Voters.Count(voter => voter == member || View.Diverged.Contains(voter));
-        if (
-            marked < Quorum.Size(Config.Voters.Count)
-            && View.Members.ContainsKey(member)
-            && Raise(member, AlarmType.Corrupt, DivergedMark)
-        )
+        if (marked >= Quorum.Size(Config.Voters.Count) || !View.Members.ContainsKey(member))
+            return;
+        if (View.Corrupted.Contains(member))
+            Clear(member, AlarmType.Corrupt);
+        if (Raise(member, AlarmType.Corrupt, [DivergedMark]))
             View = View with { Diverged = View.Diverged.Add(member) };
     }
 
-    /// <summary>The member agrees with the others again. An alarm that was raised by hand stays.</summary>
+    /// <summary>Raises CORRUPT for a member that has reported corrupt files. All members may have it at once.</summary>
+    public void MarkCorrupt(NodeId member)
+    {
+        if (View.Members.ContainsKey(member) && Raise(member, AlarmType.Corrupt, [CorruptedMark]))
+            View = View with { Corrupted = View.Corrupted.Add(member) };
+    }
+
+    /// <summary>The member is healthy again. An alarm that was raised manually stays.</summary>
     public void Converge(NodeId member)
     {
-        if (View.Diverged.Contains(member))
+        if (View.NeedsRebuild(member))
             Clear(member, AlarmType.Corrupt);
     }
 
@@ -199,6 +210,7 @@ sealed class ClusterTable(AppliedBatch batch)
         {
             Alarms = left,
             Diverged = type == AlarmType.Corrupt ? View.Diverged.Remove(member) : View.Diverged,
+            Corrupted = type == AlarmType.Corrupt ? View.Corrupted.Remove(member) : View.Corrupted,
         };
         return true;
     }

@@ -31,6 +31,10 @@ public sealed record ClusterView(
     /// alarm in its name, which stops nobody else.</summary>
     public ImmutableSortedSet<NodeId> Diverged { get; init; } = [];
 
+    /// <summary>Members that have reported corrupt files. Each has a CORRUPT alarm in its name, which by itself stops
+    /// no member: checksums keep corrupt data from being served.</summary>
+    public ImmutableSortedSet<NodeId> Corrupted { get; init; } = [];
+
     /// <summary>Where a downgrade under way goes, "3.6.0"; empty when there is none.</summary>
     public string DowngradeTarget { get; init; } = "";
 
@@ -63,11 +67,17 @@ public sealed record ClusterView(
         get
         {
             foreach (var alarm in Alarms)
-                if (alarm.Alarm == Protocol.Etcdserverpb.AlarmType.Corrupt && !Diverged.Contains(new(alarm.MemberID)))
+                if (alarm.Alarm == Protocol.Etcdserverpb.AlarmType.Corrupt && !NeedsRebuild(new(alarm.MemberID)))
                     return true;
             return false;
         }
     }
+
+    /// <summary>The member has a CORRUPT alarm that concerns only its own state.</summary>
+    public bool NeedsRebuild(NodeId member) => Diverged.Contains(member) || Corrupted.Contains(member);
+
+    public bool HasCorruptAlarm(NodeId member) =>
+        Alarms.Any(alarm => alarm.Alarm == Protocol.Etcdserverpb.AlarmType.Corrupt && alarm.MemberID == member.Value);
 
     public static readonly ClusterView Empty = new(ImmutableSortedDictionary<NodeId, ClusterMember>.Empty, [], [], "");
 }

@@ -27,6 +27,14 @@ public abstract class RangeRows
     /// <summary>The next rows, a little more than so many bytes at most; none after the last.</summary>
     public abstract IReadOnlyList<ReadOnlyMemory<byte>> Next(long bytesMax);
 
+    /// <summary>Reads and discards all rows of the range.</summary>
+    /// <exception cref="EngineException">One of them is corrupt.</exception>
+    public static void ReadThrough(PinnedView view, RangeRequest request, long costMax)
+    {
+        Begin(view, request, costMax, out var rows);
+        while (rows?.Next(64 << 10) is { Count: > 0 }) { }
+    }
+
     /// <summary>
     /// Compacted, FutureRevision; AnswerTooLarge for a sort by values that do not fit together into so many bytes. The
     /// view must stay pinned while rows are read.

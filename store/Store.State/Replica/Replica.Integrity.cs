@@ -1,22 +1,13 @@
 using System.Collections.Immutable;
-using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 
 namespace Store.State;
 
 /// <content>
-/// Members compare their states while they run, and one that differs is rebuilt from the leader:
-/// <list type="number">
-/// <item>Every second the leader asks all others for the running hash at the index that it has applied itself. Who is
-/// not that far answers when it is.</item>
-/// <item>Whoever differs from a majority of the voters gets a CORRUPT alarm in its name, through the log. Applying it,
-/// that member stops applying and serving. A quorum of the voters never has one: the next voter gets it only when
-/// others have healed.</item>
-/// <item>A leader that finds itself in the minority hands over.</item>
-/// <item>The member asks the leader for its state, takes it in although its log needs no snapshot, and goes on from
-/// there. Where nobody leads it asks everybody: perhaps nobody can be elected without it.</item>
-/// <item>The next comparison finds that it agrees, and the leader clears the alarm.</item>
-/// </list>
+/// Detects members whose state has diverged. Every second the leader asks all members for their running hash at the
+/// index that it has applied; a member that is behind responds when it gets there. A member that differs from a
+/// majority of the voters gets a CORRUPT alarm in its name, and is rebuilt. The alarm is cleared when a later
+/// comparison finds that it agrees. A quorum of the voters never has this alarm at once.
 /// </content>
 public sealed partial class Replica
 {
@@ -24,10 +15,6 @@ public sealed partial class Replica
 
     /// <summary>A member that has not answered by then will not: its hashes do not reach back so far.</summary>
     const long ComparisonMillisecondsMax = 10_000;
-    const long StateRequestMilliseconds = 2_000;
-
-    /// <summary>A rebuilt member that is still not found to agree is rebuilt again.</summary>
-    const long RebuildAgainMilliseconds = 30_000;
 
     readonly List<Message> integrityMessages = [];
     readonly List<NodeId> statesWanted = [];
@@ -46,22 +33,13 @@ public sealed partial class Replica
     /// <summary>Verdicts changed here: what was compared before says nothing of who has healed.</summary>
     LogIndex verdictIndex;
 
-    /// <summary>The state here has proved wrong: nothing is applied to it until the leader's has taken its
-    /// place.</summary>
-    bool rebuilding;
-    long nextStateRequestTick;
-    long rebuildAgainTick;
+    ImmutableSortedSet<NodeId> corrupted = [];
 
     /// <summary>Voters differed when their states were compared last, and nobody could tell who was right.</summary>
     bool disputed;
 
-    /// <summary>When there was a leader last.</summary>
-    long lastLedTick;
-
-    bool MayApply => restoring is null && !rebuilding;
-
     /// <summary>
-    /// The state here may be the wrong one, and nobody is to get it. It would count once more in each comparison:
+    /// The state here is corrupt or may be the wrong one, and must not be sent. A wrong one would count twice:
     /// <list type="number">
     /// <item>Of three members the leader's state is wrong, another's is right, and the third is away.</item>
     /// <item>The third comes back, is behind the log, and is given the leader's state.</item>
@@ -69,15 +47,7 @@ public sealed partial class Replica
     /// </list>
     /// A third that comes back by the log decides. Else somebody has to remove the member that is wrong.
     /// </summary>
-    public bool IsStateInDoubt => disputed || rebuilding;
-
-    /// <summary>Proposes the verdict that members hold other data than the majority. For comparisons that are made
-    /// outside, by reading everything.</summary>
-    public void ReportDiverged(IReadOnlyList<NodeId> members)
-    {
-        foreach (var member in members.Where(member => !diverged.Contains(member)))
-            ProposeAsLeader(new() { Divergence = new() { MemberId = member.Value } });
-    }
+    public bool IsStateInDoubt => disputed || rebuilding || IsStateCorrupt;
 
     /// <summary>False: it is for the core.</summary>
     bool TakeIntegrityMessage(Message message)
@@ -98,12 +68,16 @@ public sealed partial class Replica
                 if (
                     (IsLeader || leader.IsNone)
                     && !diverged.Contains(self)
+                    && !IsStateCorrupt
                     && state.Applied >= request.Applied
                     && state.Config.Contains(request.From)
                 )
                     statesWanted.Add(request.From);
                 return true;
-            case Message.InstallSnapshot install when rebuilding && restoring is null && install.To == self:
+            case Message.CorruptionReport report when report.To == self:
+                TakeReport(report);
+                return true;
+            case Message.InstallSnapshot install when (rebuilding || halted) && restoring is null && install.To == self:
                 raft.ReplaceState(install);
                 return true;
             default:
@@ -113,6 +87,8 @@ public sealed partial class Replica
 
     void Answer(Message.HashQuestion question)
     {
+        if (IsStateCorrupt)
+            return;
         if (!MayApply || question.Index > state.Applied)
             unanswered = question;
         else if (state.HashAt(question.Index) is { } hash)
@@ -128,51 +104,22 @@ public sealed partial class Replica
             Answer(question);
         }
 
-        var known = state.View.Cluster.Diverged;
-        if (ReferenceEquals(known, diverged))
+        DropSettledFindings();
+        var cluster = state.View.Cluster;
+        if (ReferenceEquals(cluster.Diverged, diverged) && ReferenceEquals(cluster.Corrupted, corrupted))
             return;
-        var wasDiverged = diverged.Contains(self);
-        (diverged, verdictIndex, comparison) = (known, state.Applied, null);
-        if (diverged.Contains(self) && !wasDiverged)
-            Rebuild();
+        untrusted |= cluster.Diverged.Contains(self) && !diverged.Contains(self);
+        (diverged, corrupted, verdictIndex, comparison) = (cluster.Diverged, cluster.Corrupted, state.Applied, null);
+        FollowCorruption();
     }
 
-    void Rebuild()
+    List<NodeId> Others()
     {
-        rebuilding = true;
-        nextStateRequestTick = now;
-        reads.FailAll(StoreError.MemberDiverged, readReplies);
+        var config = raft.Status.Config;
+        return [.. config.Voters.Concat(config.Learners).Where(member => member != self)];
     }
 
-    /// <summary>Whatever takes the place of the state comes from a leader.</summary>
-    void Rebuilt()
-    {
-        (rebuilding, diverged, verdictIndex, comparison) = (false, state.View.Cluster.Diverged, state.Applied, null);
-        rebuildAgainTick = now + options.Ticks(RebuildAgainMilliseconds);
-        FollowVerdicts();
-    }
-
-    void IntegrityTick()
-    {
-        if (!leader.IsNone)
-            lastLedTick = now;
-        if (diverged.IsEmpty || !diverged.Contains(self) || restoring is not null)
-            return;
-        if (!rebuilding && now >= rebuildAgainTick && !IsLeader)
-            Rebuild();
-        if (!rebuilding || now < nextStateRequestTick || IsLeader)
-            return;
-        // An election may be under way. Each who is asked sends all of its state.
-        if (leader.IsNone && now - lastLedTick < options.RequestTimeoutTicks)
-            return;
-        nextStateRequestTick = now + options.Ticks(StateRequestMilliseconds);
-        foreach (var member in leader.IsNone ? Others() : [leader])
-            integrityMessages.Add(new Message.StateRequest(self, member, raft.CurrentTerm, state.Applied));
-    }
-
-    List<NodeId> Others() => [.. state.Config.Voters.Concat(state.Config.Learners).Where(member => member != self)];
-
-    /// <summary>On the leader, now and then. False: it must not lead, and has begun to hand over.</summary>
+    /// <summary>On the leader, periodically. False: its state cannot be used, and it is handing over.</summary>
     bool CompareStates()
     {
         if (diverged.Contains(self))
@@ -180,6 +127,11 @@ public sealed partial class Replica
             HandOver();
             return false;
         }
+        if (!halted)
+            ProposeCorruptionAlarms();
+        LeaveLeadershipIfCorrupt();
+        if (halted)
+            return false;
 
         if (now < nextComparisonTick)
             return true;
@@ -189,7 +141,7 @@ public sealed partial class Replica
             return true;
         if (
             comparison is null
-            || others.TrueForAll(comparison.HasTold)
+            || others.TrueForAll(member => comparison.HasTold(member) || ReportsCorruption(member))
             || now - comparisonStartTick > options.Ticks(ComparisonMillisecondsMax)
         )
             Begin();
@@ -215,9 +167,7 @@ public sealed partial class Replica
         var verdict = compared.Judge(state.Config);
         disputed = verdict.Disputed || (disputed && verdict.Agreed.Count == 0);
         foreach (var member in verdict.Diverged.Where(member => !diverged.Contains(member) && judged.Add(member)))
-        {
-            ProposeAsLeader(new() { Divergence = new() { MemberId = member.Value } });
-        }
+            RaiseDivergence(member);
 
         if (diverged.Count > 0 && compared.Index >= verdictIndex)
         {
@@ -232,15 +182,7 @@ public sealed partial class Replica
             }
         }
 
-        // As etcd: nobody can tell who is right, so nobody may go on.
-        if (verdict.Undecidable && !state.View.Cluster.IsCorrupt && judged.Add(NodeId.None))
-        {
-            ProposeAsLeader(
-                new()
-                {
-                    Alarm = new() { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt },
-                }
-            );
-        }
+        if (verdict.Undecidable && judged.Add(NodeId.None))
+            RaiseDivergence(NodeId.None);
     }
 }

@@ -62,8 +62,8 @@ public sealed partial class Replica
     {
         if (removed)
             readReplies.Add(new(readId, StoreError.Stopped));
-        else if (rebuilding)
-            readReplies.Add(new(readId, StoreError.MemberDiverged));
+        else if (CorruptionRefusal is not StoreError.None and var refusal)
+            readReplies.Add(new(readId, refusal));
         else
             reads.Add(readId, now);
     }
@@ -98,6 +98,8 @@ public sealed partial class Replica
     {
         if (removed)
             return StoreError.Stopped;
+        if (CorruptionRefusal is not StoreError.None and var corruption)
+            return corruption;
         if (pending.Count >= options.PendingProposalsMax || pending.Bytes >= PendingBytesMax)
             return StoreError.TooManyRequests;
         if (raft.CommitIndex > state.Applied + options.ApplyBacklogMax)

@@ -80,6 +80,7 @@ public sealed partial class Replica
         leases = new(options.TickMilliseconds);
         LeaveIfRemoved();
         FollowVerdicts();
+        FollowCorruption();
     }
 
     public StateMachine State => state;
@@ -122,7 +123,7 @@ public sealed partial class Replica
             proposalsArrived = true;
         if (IsLeader && !removed)
             LeadTick();
-        IntegrityTick();
+        RebuildTick();
         if (now >= leaveTick)
             (leaving, leaveTick) = (true, null);
     }
@@ -307,7 +308,8 @@ public sealed partial class Replica
     void ApplyCommitted()
     {
         var entries = TakeSlice();
-        var results = state.Apply(entries, isAwaited, options.ApplyChangesMax);
+        if (TryApply(entries) is not { } results)
+            return;
         PutBack(entries);
         var next = 0;
         foreach (var entry in entries)

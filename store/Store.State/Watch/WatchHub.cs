@@ -55,12 +55,24 @@ public sealed class WatchHub(Revision published)
 
     void Offer(Revision from, Revision to, IEventHistory history)
     {
-        if (!history.InMemory(from) || history.Read(from, to) is not { } changes)
+        try
         {
-            foreach (var stream in streams)
-                stream.Mark(from);
-            return;
+            if (history.InMemory(from) && history.Read(from, to) is { } changes)
+            {
+                Offer(changes);
+                return;
+            }
         }
+        catch (EngineException e) when (e.IsCorruption)
+        {
+            // The events left memory just now. Each stream reads them itself, and reports the error to its client.
+        }
+        foreach (var stream in streams)
+            stream.Mark(from);
+    }
+
+    void Offer(IEnumerable<RevisionEvents> changes)
+    {
         foreach (var change in changes)
         {
             foreach (var stored in change.Events)

@@ -14,6 +14,9 @@ public sealed record RocksOptions
 
     /// <summary>Told how long each <see cref="RocksEngine.Flush"/> took, on the caller's thread.</summary>
     public Action<TimeSpan>? Flushed { get; init; }
+
+    /// <summary>Receives the first finding of corruption, on the thread that made it.</summary>
+    public Action<string>? Corrupted { get; init; }
 }
 
 /// <summary>
@@ -31,8 +34,9 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     /// <summary>A checkpoint must not get pieces that were saved after it: they would be ahead of its rows.</summary>
     readonly Lock saving = new();
 
-    RocksEngine(string folder, RocksOptions options, DatabaseHandle database)
+    RocksEngine(string folder, RocksOptions options, DatabaseHandle database, EngineCorruption corruption)
     {
+        Corruption = corruption;
         this.folder = folder;
         this.options = options;
         this.database = database;
@@ -55,11 +59,15 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     {
         try
         {
-            return new(folder, options, DatabaseHandle.Open(folder, options, readOnly));
+            var corruption = new EngineCorruption(folder, options.Corrupted);
+            var database = DatabaseHandle.Open(folder, options, readOnly, corruption);
+            if (!readOnly)
+                corruption.Attach(database);
+            return new(folder, options, database, corruption);
         }
         catch (RocksException e)
         {
-            throw Failed(folder, "the state cannot be opened", e);
+            throw Describe(folder, "the state cannot be opened", e);
         }
         catch (DllNotFoundException e)
         {
@@ -68,6 +76,48 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
                     + " build` fills",
                 e
             );
+        }
+    }
+
+    public bool IsCorrupt => Corruption.IsCorrupt;
+
+    internal EngineCorruption Corruption { get; }
+
+    internal string DirectoryPath => folder;
+
+    /// <summary>The files that hold the state now. A compaction may delete them at any time.</summary>
+    internal List<StateFile> Files()
+    {
+        using var use = database.Use();
+        try
+        {
+            return database.Files();
+        }
+        catch (RocksException e)
+        {
+            throw Failed(folder, "the files of the state cannot be listed", e);
+        }
+    }
+
+    /// <summary>Writes a new MANIFEST and CURRENT from memory. Blocks; safe beside writers.</summary>
+    internal void RewriteManifest()
+    {
+        using var use = database.Use();
+        try
+        {
+            // RocksDB starts a new MANIFEST only to record a change. Flushing the deletion of an unused key is one.
+            database.LimitManifest(1);
+            var change = new EngineBatch();
+            change.Delete(Table.Meta, [byte.MaxValue]);
+            using var batch = new BatchHandle(database);
+            batch.Add(change.Operations[0]);
+            batch.Write();
+            database.Flush();
+            database.LimitManifest(RocksSettings.ManifestBytesMax);
+        }
+        catch (RocksException e)
+        {
+            throw Failed(folder, "the MANIFEST cannot be rewritten", e);
         }
     }
 
@@ -225,8 +275,19 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
         _ = LibC.Link(Path.Combine(folder, SavedPieces.FileName), Path.Combine(target, SavedPieces.FileName));
     }
 
-    static StorageException Failed(string path, string what, RocksException e) =>
-        new($"{path}: {what}: {e.Message.TrimEnd()}; {Advice(StorageFaults.Classify(e))}", e);
+    StorageException Failed(string path, string what, RocksException e)
+    {
+        var failure = Describe(path, what, e);
+        if (failure.IsCorruption)
+            Corruption.Report($"{what}: {e.Message.TrimEnd()}");
+        return failure;
+    }
+
+    static StorageException Describe(string path, string what, RocksException e) =>
+        new($"{path}: {what}: {e.Message.TrimEnd()}; {Advice(StorageFaults.Classify(e))}", e)
+        {
+            IsCorruption = StorageFaults.IsUnreadable(e),
+        };
 
     static string Advice(ExitCode code) =>
         code switch
@@ -260,6 +321,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     /// the log brings back.</summary>
     public void Dispose()
     {
+        Corruption.Detach();
         database.Dispose();
         native.Dispose();
     }

@@ -39,7 +39,7 @@ abstract class NativeHandle() : SafeHandle(0, ownsHandle: true)
 /// The open database. Iterators, snapshots and running reads hold it, so that closing the engine under a reader ends
 /// with the reader's <see cref="ObjectDisposedException"/> or after its last row, never in freed memory.
 /// </summary>
-sealed unsafe class DatabaseHandle : NativeHandle
+sealed unsafe partial class DatabaseHandle : NativeHandle
 {
     readonly nint[] families;
 
@@ -60,9 +60,10 @@ sealed unsafe class DatabaseHandle : NativeHandle
     ReadOnlySpan<nint> Families => families.AsSpan(1);
 
     /// <param name="readOnly">What was durable at that moment. Takes no lock and writes nothing.</param>
-    internal static DatabaseHandle Open(string folder, RocksOptions options, bool readOnly)
+    internal static DatabaseHandle Open(string folder, RocksOptions options, bool readOnly, EngineCorruption corruption)
     {
         using var settings = new RocksSettings(options);
+        BackgroundErrors.Listen(settings.Database, corruption);
         var names = RocksSettings.Names;
         var families = new nint[names.Length];
         nint error = 0;

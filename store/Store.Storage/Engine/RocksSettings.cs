@@ -9,6 +9,7 @@ namespace Store.Storage;
 /// </summary>
 sealed class RocksSettings : IDisposable
 {
+    internal const int ManifestBytesMax = 4 << 20;
     const int LogWarnings = 2;
     const int Uncompressed = 0;
     const int Lz4 = 4;
@@ -36,7 +37,11 @@ sealed class RocksSettings : IDisposable
         rocksdb_options_set_bytes_per_sync(Database, 1 << 20);
         rocksdb_options_set_atomic_flush(Database, 1);
         rocksdb_options_set_max_background_jobs(Database, 2);
-        rocksdb_options_set_max_manifest_file_size(Database, 4 << 20);
+        rocksdb_options_set_max_manifest_file_size(Database, ManifestBytesMax);
+        // The MANIFEST then has a checksum of each whole SST file, which snapshots and the scrubber verify.
+        var checksums = rocksdb_file_checksum_gen_crc32c_factory_create();
+        rocksdb_options_set_file_checksum_gen_factory(Database, checksums);
+        rocksdb_file_checksum_gen_factory_destroy(checksums);
         Families =
         [
             Family(64 << 10, 4 << 10, Uncompressed),

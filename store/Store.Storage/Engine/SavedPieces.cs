@@ -9,7 +9,7 @@ namespace Store.Storage;
 static class SavedPieces
 {
     internal const string FileName = "index";
-    const int HeaderBytes = 8;
+    internal const int HeaderBytes = 8;
 
     /// <summary>So much is made durable at a time: the log shares the disk, and its next write would wait for all that
     /// the kernel holds back.</summary>

@@ -8,6 +8,14 @@ static partial class LibC
     /// <summary>O_RDONLY with O_CLOEXEC, which has this value on x86-64 and arm64 alike.</summary>
     internal const int OpenForReading = 0x80000;
 
+    /// <summary>O_DIRECT.</summary>
+    internal static readonly int OpenUncached =
+        RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x10000 : 0x4000;
+
+    internal const int NoSuchFile = 2;
+
+    internal const int InputOutputError = 5;
+
     internal const int Interrupted = 4;
 
     internal const int WouldBlock = 11;

@@ -40,7 +40,7 @@ public sealed class SnapshotSender(long lastRoundBytes)
     public bool IsLastRound(OutgoingSnapshot snapshot) => IsSmallRound(snapshot) || vainRounds == VainRoundsMax;
 
     /// <summary>The pieces of one round, in order. Blocks for the disk.</summary>
-    /// <exception cref="StorageException">A file cannot be read.</exception>
+    /// <exception cref="StorageException">A file cannot be read, or differs from what was written.</exception>
     public IEnumerable<ReadOnlyMemory<byte>> Round(OutgoingSnapshot snapshot)
     {
         var bytes = UnsentBytes(snapshot);
@@ -57,7 +57,7 @@ public sealed class SnapshotSender(long lastRoundBytes)
                 yield return Checksum(SnapshotPieceKind.PartKept, crc);
                 continue;
             }
-            foreach (var next in PiecesOf(file, Path.Combine(snapshot.Folder, file.Name)))
+            foreach (var next in PiecesOf(snapshot, file))
                 yield return next;
         }
     }
@@ -68,8 +68,9 @@ public sealed class SnapshotSender(long lastRoundBytes)
     long UnsentBytes(OutgoingSnapshot snapshot) =>
         snapshot.Files.Where(file => !sent.ContainsKey(file)).Sum(file => file.SizeBytes);
 
-    IEnumerable<ReadOnlyMemory<byte>> PiecesOf(CheckpointFile file, string path)
+    IEnumerable<ReadOnlyMemory<byte>> PiecesOf(OutgoingSnapshot snapshot, CheckpointFile file)
     {
+        var path = Path.Combine(snapshot.Folder, file.Name);
         using var handle = Disk.Try(path, "cannot be opened", () =>
             File.OpenHandle(path, options: FileOptions.SequentialScan)
         );
@@ -77,16 +78,22 @@ public sealed class SnapshotSender(long lastRoundBytes)
         for (long at = 0; at < file.SizeBytes; )
         {
             var length = (int)Math.Min(PieceBytes - SnapshotPiece.HeaderBytes, file.SizeBytes - at);
-            var content = piece.AsSpan(SnapshotPiece.HeaderBytes, length);
-            if (RandomAccess.Read(handle, content, at) != length)
-                throw new StorageException($"{path}: offset {at}: the file became shorter while it was sent");
-            crc = Crc32C.Add(crc, content);
+            var content = piece.AsMemory(SnapshotPiece.HeaderBytes, length);
+            snapshot.Verify(file.Name, () =>
+            {
+                if (RandomAccess.Read(handle, content.Span, at) != length)
+                    throw new EndOfStreamException($"offset {at}: the file was truncated");
+            });
+            crc = Crc32C.Add(crc, content.Span);
             at += length;
             SentBytes += length;
             var filled = piece.AsMemory(0, SnapshotPiece.HeaderBytes + length);
             SnapshotPiece.Finish(filled.Span, SnapshotPieceKind.Data, number++);
             yield return filled;
         }
+        // The receiver does not accept a file before its end piece.
+        if (snapshot.Tables.TryGetValue(file.Name, out var table))
+            snapshot.Verify(file.Name, () => StateFileChecks.Table(file.SizeBytes, Crc32C.Finish(crc), table));
         if (file.SizeBytes >= KeptBytesMin)
             sent[file] = Crc32C.Finish(crc);
         yield return Checksum(SnapshotPieceKind.PartEnd, Crc32C.Finish(crc));

@@ -47,14 +47,14 @@ public sealed class SnapshotStore
         engine.Checkpoint(folder);
         try
         {
-            SnapshotMetadata metadata;
             // Opened for writing it would begin to compact, and replace files that the next checkpoint has, too.
-            using (var copy = RocksEngine.OpenReadOnly(folder, ForALook))
-                metadata = describe(copy);
-            return new(folder, metadata);
+            using var copy = RocksEngine.OpenReadOnly(folder, ForALook);
+            return new(folder, describe(copy), copy.Files(), engine.Corruption);
         }
-        catch
+        catch (Exception e)
         {
+            if (e is StorageException { IsCorruption: true, InnerException: { } cause })
+                engine.Corruption.Report($"a snapshot of the state cannot be read: {cause.Message.TrimEnd()}");
             StateFolders.Remove(folder);
             throw;
         }
@@ -82,8 +82,8 @@ public sealed class SnapshotStore
     }
 
     /// <summary>
-    /// Reads what can be read soon of a received state, and leaves it as it is. Once it is in use a member that cannot
-    /// open it ends, and at each start again.
+    /// Verifies every file of a received state against the checksums that were computed when it was first written, and
+    /// that the state opens. Changes nothing.
     /// </summary>
     /// <param name="describe">Reads what a start reads, as far as that is soon done, and tells what the state stands
     /// for.</param>
@@ -94,6 +94,7 @@ public sealed class SnapshotStore
         try
         {
             using var copy = RocksEngine.OpenReadOnly(received.Folder, ForALook);
+            VerifyFiles(received.Folder, copy.Files());
             found = describe(copy);
         }
         // Whatever its reader did not expect.
@@ -106,6 +107,25 @@ public sealed class SnapshotStore
                 $"the received snapshot cannot be used: it holds the state at entry {found.Index} of term"
                     + $" {found.Term}, and is said to be that at {received.Metadata.Index} of {received.Metadata.Term}"
             );
+    }
+
+    /// <summary>SST files are not read again: the receiver computed their checksums while it wrote them.</summary>
+    static void VerifyFiles(string folder, List<StateFile> written)
+    {
+        var parts = SnapshotManifest.Read(folder)!.Parts.ToDictionary(part => part.Name, StringComparer.Ordinal);
+        var reader = new ScrubReader(pace: _ => { });
+        foreach (var table in written.Where(file => file.IsTable))
+        {
+            var part = parts.GetValueOrDefault(table.Name);
+            if ((part.SizeBytes, part.Crc) != (table.SizeBytes, table.Crc ?? part.Crc))
+                throw new InvalidDataException($"file {table.Name} does not match the checksum in the MANIFEST");
+        }
+        var manifest = Path.Combine(folder, written.Single(file => file.IsManifest).Name);
+        var problem = reader.FindCorruption(manifest, file => StateFileChecks.Manifest(file, file.Length));
+        if (parts.ContainsKey(SavedPieces.FileName))
+            problem ??= reader.FindCorruption(Path.Combine(folder, SavedPieces.FileName), StateFileChecks.SavedIndex);
+        if (problem is not null)
+            throw new InvalidDataException(problem);
     }
 
     /// <summary>

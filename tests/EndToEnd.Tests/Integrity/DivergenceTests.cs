@@ -37,7 +37,7 @@ public sealed class DivergenceTests
         await seen.StopAsync();
 
         const string Away =
-            "Unavailable: etcdserver: the state of this member differs and is being rebuilt: ask another member";
+            "Unavailable: etcdserver: the state of this member is corrupt and is being rebuilt; use another member";
         Assert.Contains(Away, seen.Ranges);
         Assert.Equal(Away, seen.EndOfWatch);
         Assert.Contains(seen.Probes, probe =>
@@ -168,7 +168,7 @@ public sealed class DivergenceTests
         while (Stopwatch.GetElapsedTime(started) < Patience)
         {
             await Task.Delay(100, cancellationToken);
-            if (!victim.Log().Contains("agrees with the other members' again", StringComparison.Ordinal))
+            if (!victim.Log().Contains("cleared the CORRUPT alarm of a member", StringComparison.Ordinal))
                 continue;
             var alarms = await new Maintenance.MaintenanceClient(victim.Channel).AlarmAsync(
                 new AlarmRequest(),

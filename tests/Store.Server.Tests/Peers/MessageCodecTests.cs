@@ -29,6 +29,7 @@ public sealed class MessageCodecTests
             new Message.HashQuestion(From, To, Term, new(10)),
             new Message.HashAnswer(From, To, Term, new(10), ulong.MaxValue - 1),
             new Message.StateRequest(From, To, Term, new(10)),
+            new Message.CorruptionReport(From, To, Term, From, CorruptionKind.Halted),
         ];
 
     [Theory]

@@ -21,8 +21,9 @@ public class StatusMappingTests
         StoreError.TransactionTooLong,
         StoreError.PlanOutdated,
         StoreError.AuthorizationRevoked,
-        StoreError.StateDamaged,
-        StoreError.MemberDiverged,
+        StoreError.StateCorrupt,
+        StoreError.ResponseCorrupt,
+        StoreError.MemberRebuilding,
     ];
 
     [Fact]
@@ -130,7 +131,7 @@ public class StatusMappingTests
     [InlineData(StoreError.Timeout, StatusCode.Unavailable, "etcdserver: request timed out")]
     [InlineData(StoreError.CorruptCluster, StatusCode.DataLoss, "etcdserver: corrupt cluster")]
     [InlineData(
-        StoreError.MemberDiverged,
+        StoreError.MemberRebuilding,
         StatusCode.Unavailable,
         "etcdserver: the state of this member differs and is being rebuilt: ask another member"
     )]

@@ -34,28 +34,9 @@ public sealed class StateComparisonTests
     public void A_learner_is_judged_but_does_not_count() =>
         Assert.Equal("diverged 9, agreed 1", Judge(Voters(1) with { Learners = [Learner] }, (One, 7), (Learner, 8)));
 
-    /// <summary>Null is a state that its disk has damaged.</summary>
-    [Fact]
-    public void Who_cannot_read_its_state_has_diverged_when_the_others_agree()
-    {
-        Assert.Equal("diverged 1, agreed 2 3", Judge(Voters(1, 2, 3), (One, null), (Two, 7), (Three, 7)));
-        Assert.Equal("diverged 2, agreed ", Judge(Voters(1, 2), (One, 7), (Two, null)));
-        Assert.Equal("diverged 2 3, agreed ", Judge(Voters(1, 2, 3), (One, 7), (Two, null), (Three, null)));
-        Assert.Equal("undecidable", Judge(Voters(1, 2, 3), (One, 7), (Two, null), (Three, 9)));
-    }
-
-    /// <summary>There is no state that could take the place of theirs.</summary>
-    [Fact]
-    public void When_no_voter_can_read_its_state_nobody_can_tell_what_is_right()
-    {
-        Assert.Equal("undecidable", Judge(Voters(1), (One, null)));
-        Assert.Equal("undecidable", Judge(Voters(1, 2), (One, null), (Two, null)));
-        Assert.Equal("diverged , agreed ", Judge(Voters(1, 2), (One, null)));
-    }
-
     static MembershipConfig Voters(params ulong[] ids) => MembershipConfig.Of(ids.Select(id => new NodeId(id)));
 
-    static string Judge(MembershipConfig config, params (NodeId Member, ulong? Hash)[] told)
+    static string Judge(MembershipConfig config, params (NodeId Member, ulong Hash)[] told)
     {
         var comparison = new StateComparison(new(5));
         foreach (var (member, hash) in told)

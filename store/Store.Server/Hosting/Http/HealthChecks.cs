@@ -80,10 +80,9 @@ sealed class HealthChecks
 
     string? AlarmProblem(StringValues excluded)
     {
-        var cluster = loop.View.Cluster;
-        foreach (var alarm in cluster.Alarms)
+        foreach (var alarm in loop.Alarms)
         {
-            // Another member's state differs: it serves nothing, this one does.
+            // The alarm of another member does not affect this one.
             if (alarm.Alarm == AlarmType.Corrupt && !loop.IsCorrupt)
                 continue;
             var name = alarm.Alarm.ToString().ToUpperInvariant();
@@ -122,6 +121,9 @@ sealed class HealthChecks
         if (!await PlainAnswer.AcceptGetAsync(http))
             return;
         var excluded = http.Request.Query["exclude"];
+        // With ?degraded=true, a member that serves what it can of a corrupt state stays behind its load balancer.
+        if (http.Request.Query["degraded"] == "true" && loop is { Condition: StateCondition.Degraded, View.Cluster.IsCorrupt: false })
+            excluded = StringValues.Concat(excluded, "data_corruption");
         var single = http.Request.Path.Value![prefix.Length..].Trim('/');
         Check[] chosen = [.. checks.Where(c => single.Length == 0 ? !excluded.Contains(c.Name) : c.Name == single)];
         if (single.Length > 0 && chosen.Length == 0)
@@ -182,6 +184,11 @@ sealed class HealthChecks
                 }
             );
             return result.Error == StoreError.None ? null : StatusMapping.ToStatus(result.Error).Detail;
+        }
+        catch (EngineException exception) when (exception.IsCorruption)
+        {
+            // data_corruption reports it. A failed /livez would cause a restart, which repairs nothing.
+            return null;
         }
         catch (Exception exception)
         {

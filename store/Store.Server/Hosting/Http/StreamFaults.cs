@@ -10,7 +10,7 @@ namespace Store.Server;
 /// is the client's mistake, answered and not logged (<see cref="StreamRequests"/>). Anything else is ours, and logged
 /// as a whole.
 /// </summary>
-sealed class StreamFaults(ILoggerFactory logging) : Interceptor
+sealed class StreamFaults(ReplicaLoop loop, ILoggerFactory logging) : Interceptor
 {
     readonly ILogger logger = logging.CreateLogger("Store.Requests");
 
@@ -62,8 +62,7 @@ sealed class StreamFaults(ILoggerFactory logging) : Interceptor
                 && !context.CancellationToken.IsCancellationRequested
             )
         {
-            Log.RequestFailed(logger, context.Method, exception);
-            throw new RpcException(new(StatusCode.Unknown, exception.Message));
+            throw new RpcException(FailedRequests.StatusOf(exception, context.Method, loop, logger));
         }
     }
 

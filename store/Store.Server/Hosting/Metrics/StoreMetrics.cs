@@ -17,6 +17,36 @@ public static class StoreMetrics
         DiskBuckets
     );
 
+    public static readonly Tally StateCorrupt = Gauge(
+        "storecluster_state_corrupt",
+        "1 while the state of this member is corrupt, has diverged or is being rebuilt."
+    );
+
+    public static readonly Tally StateUnrepairable = Gauge(
+        "storecluster_state_unrepairable",
+        "1 while the state of this member is corrupt and no healthy member is available to rebuild it from."
+    );
+
+    public static readonly Tally CorruptionsDetected = Counter(
+        "storecluster_corruptions_detected_total",
+        "Total number of corrupt states and of repaired files that this member has detected."
+    );
+
+    public static readonly Tally ScrubbedBytes = Counter(
+        "storecluster_scrub_read_bytes_total",
+        "Total number of bytes that the scrubber has verified."
+    );
+
+    public static readonly Tally ScrubPasses = Counter(
+        "storecluster_scrub_passes_total",
+        "Total number of completed scrubber passes."
+    );
+
+    public static readonly Tally ScrubFailures = Counter(
+        "storecluster_scrub_failures_total",
+        "Total number of scrubber passes that could not check or repair a file."
+    );
+
     public static readonly Distribution WalWriteSeconds = Histogram(
         "etcd_disk_wal_write_duration_seconds",
         "The latency distributions of write called by WAL.",

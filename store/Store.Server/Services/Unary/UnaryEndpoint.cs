@@ -61,6 +61,11 @@ sealed class UnaryEndpoint(
             Refuse(http, rejection);
             return Task.CompletedTask;
         }
+        if (CorruptionGate.Check(loop, request.Path.Value!) is not State.StoreError.None and var rebuilding)
+        {
+            Refuse(http, StatusMapping.ToStatus(rebuilding));
+            return Task.CompletedTask;
+        }
         if (!methods.TryGetValue(request.Path.Value!, out var method))
             return StreamRequests.ServeAsync(http, next, isOpen: !loop.View.Auth.Enabled, messageBytesMax, sharing);
         return method.WaitsForOthers ? ServeWaitingAsync(http, method) : ServeAsync(http, method);
@@ -130,12 +135,12 @@ sealed class UnaryEndpoint(
         }
         catch (Exception exception)
         {
-            Log.RequestFailed(logger, method.Path, exception);
-            code = StatusCode.Unknown;
-            if (http.Response.HasStarted)
+            var status = FailedRequests.StatusOf(exception, method.Path, loop, logger);
+            code = status.StatusCode;
+            if (http.Response.HasStarted || request.AnswerBytes > 0)
                 http.Abort();
             else
-                Refuse(http, new(code, exception.Message));
+                Refuse(http, status);
         }
 
         connected?.Use.End();

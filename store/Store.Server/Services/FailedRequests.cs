@@ -1,0 +1,18 @@
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Store.State;
+
+namespace Store.Server;
+
+static class FailedRequests
+{
+    /// <summary>The status for a handler that has thrown. Corruption is an expected outcome, which the engine has
+    /// logged once. Anything else is a bug, and is logged with its stack trace.</summary>
+    public static Status StatusOf(Exception exception, string method, ReplicaLoop loop, ILogger logger)
+    {
+        if (exception is EngineException { IsCorruption: true })
+            return StatusMapping.ToStatus(loop.CorruptReadError);
+        Log.RequestFailed(logger, method, exception);
+        return new(StatusCode.Unknown, exception.Message);
+    }
+}

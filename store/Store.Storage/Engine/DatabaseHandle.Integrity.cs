@@ -1,0 +1,55 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using static Store.Storage.RocksApi;
+
+namespace Store.Storage;
+
+sealed unsafe partial class DatabaseHandle
+{
+    /// <summary>The files of the current version, without flushing.</summary>
+    internal List<StateFile> Files()
+    {
+        var options = rocksdb_livefiles_storage_info_options_create();
+        rocksdb_livefiles_storage_info_options_set_include_checksum_info(options, 1);
+        rocksdb_livefiles_storage_info_options_set_wal_size_for_flush(options, ulong.MaxValue);
+        nint error = 0;
+        var list = rocksdb_get_livefiles_storage_info(handle, options, ref error);
+        rocksdb_livefiles_storage_info_options_destroy(options);
+        Check(error);
+        var files = new List<StateFile>();
+        for (nuint i = 0; i < rocksdb_livefiles_storage_info_count(list); i++)
+            files.Add(FileAt(list, i));
+        rocksdb_livefiles_storage_info_destroy(list);
+        return files;
+    }
+
+    static StateFile FileAt(nint list, nuint index)
+    {
+        var name = Marshal.PtrToStringUTF8(rocksdb_livefiles_storage_info_relative_filename(list, index))!;
+        var function = Marshal.PtrToStringUTF8(rocksdb_livefiles_storage_info_file_checksum_func_name(list, index));
+        // Four raw bytes, not a C string.
+        var checksum = rocksdb_livefiles_storage_info_file_checksum(list, index);
+        uint? crc = function == "FileChecksumCrc32c" ? BinaryPrimitives.ReadUInt32BigEndian(new(checksum, 4)) : null;
+        return new(name, (long)rocksdb_livefiles_storage_info_size(list, index), crc);
+    }
+
+    /// <summary>While compactions are paused, RocksDB does not stall writes for their sake.</summary>
+    internal void PauseCompactions(bool paused)
+    {
+        foreach (var family in Families)
+        {
+            nint error = 0;
+            rocksdb_set_options_cf(handle, family, 1, ["disable_auto_compactions"], [paused ? "true" : "false"], ref error);
+            Check(error);
+        }
+    }
+
+    /// <summary>The next change after the MANIFEST has reached this size starts a new one.</summary>
+    internal void LimitManifest(long bytes)
+    {
+        nint error = 0;
+        string[] names = ["max_manifest_file_size", "max_manifest_space_amp_pct"];
+        rocksdb_set_db_options(handle, names.Length, names, [$"{bytes}", "0"], ref error);
+        Check(error);
+    }
+}

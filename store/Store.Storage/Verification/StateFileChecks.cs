@@ -1,0 +1,86 @@
+using System.Buffers.Binary;
+using System.Numerics;
+using Store.State;
+
+namespace Store.Storage;
+
+/// <summary>Verifies the files of a state against the checksums that were computed when they were written. Each method
+/// throws <see cref="InvalidDataException"/> or <see cref="EndOfStreamException"/> for a corrupt file.</summary>
+static class StateFileChecks
+{
+    const int ManifestBlockBytes = 32 << 10;
+    const int ManifestHeaderBytes = 7;
+
+    /// <summary>An SST file, against the size and whole-file checksum in the MANIFEST.</summary>
+    internal static void Table(Stream content, StateFile file)
+    {
+        var size = content.Length;
+        Table(size, size == file.SizeBytes ? CrcOf(content, size) : 0, file);
+    }
+
+    internal static void Table(long size, uint crc, StateFile file)
+    {
+        if (size != file.SizeBytes)
+            throw new InvalidDataException($"the file has {size} bytes, but {file.SizeBytes} were written");
+        if (file.Crc is { } written && crc != written)
+            throw new InvalidDataException($"checksum mismatch: read {crc:x8}, but {written:x8} was written");
+    }
+
+    /// <summary>
+    /// The first bytes of a MANIFEST, which must be whole records of RocksDB's log format. Opening the database is not
+    /// enough: RocksDB takes a corrupt last record for an interrupted write, and silently uses an older state.
+    /// </summary>
+    internal static void Manifest(Stream content, long sizeBytes)
+    {
+        Span<byte> header = stackalloc byte[ManifestHeaderBytes];
+        for (var offset = 0L; offset < sizeBytes; offset = content.Position)
+        {
+            var leftInBlock = ManifestBlockBytes - (int)(offset % ManifestBlockBytes);
+            content.ReadExactly(header[..Math.Min(leftInBlock, header.Length)]);
+            if (leftInBlock < header.Length)
+                continue;
+            // The checksum covers the type, which is the header's last byte, and the payload.
+            var length = BinaryPrimitives.ReadUInt16LittleEndian(header[4..]);
+            var crc = Crc32C.Finish(AddCrc(Crc32C.Add(Crc32C.Start, header[6..]), content, length));
+            if (BitOperations.RotateRight(crc, 15) + 0xa282ead8 != BinaryPrimitives.ReadUInt32LittleEndian(header))
+                throw new InvalidDataException($"offset {offset}: checksum mismatch");
+        }
+    }
+
+    /// <summary>The file of <see cref="SavedPieces"/>.</summary>
+    internal static void SavedIndex(Stream content)
+    {
+        Span<byte> header = stackalloc byte[SavedPieces.HeaderBytes];
+        for (var (offset, size) = (0L, content.Length); offset < size; offset = content.Position)
+        {
+            content.ReadExactly(header);
+            var length = BinaryPrimitives.ReadUInt32LittleEndian(header);
+            if (CrcOf(content, length) != BinaryPrimitives.ReadUInt32LittleEndian(header[4..]))
+                throw new InvalidDataException($"offset {offset}: checksum mismatch");
+        }
+    }
+
+    /// <summary>A small file whose content is known.</summary>
+    internal static void Equal(Stream content, ReadOnlySpan<byte> expected)
+    {
+        var found = new byte[expected.Length + 1];
+        var count = content.ReadAtLeast(found, found.Length, throwOnEndOfStream: false);
+        if (!expected.SequenceEqual(found.AsSpan(0, count)))
+            throw new InvalidDataException("the content differs from what was written");
+    }
+
+    /// <summary>Continues a CRC-32C over the next bytes of the stream.</summary>
+    internal static uint AddCrc(uint crc, Stream content, long count)
+    {
+        Span<byte> chunk = stackalloc byte[4096];
+        for (; count > 0; count -= chunk.Length)
+        {
+            var part = chunk[..(int)Math.Min(count, chunk.Length)];
+            content.ReadExactly(part);
+            crc = Crc32C.Add(crc, part);
+        }
+        return crc;
+    }
+
+    static uint CrcOf(Stream content, long count) => Crc32C.Finish(AddCrc(Crc32C.Start, content, count));
+}
