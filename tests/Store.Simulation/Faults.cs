@@ -13,6 +13,7 @@ sealed class Faults(World world)
     readonly bool frantic = world.Options.Seed % 3 == 0;
     bool stopped;
     bool rotten;
+    bool hasBitRot;
     bool hasLostLog;
     readonly HashSet<NodeId> removed = [];
     ulong nextMember = FirstNewcomer;
@@ -70,12 +71,18 @@ sealed class Faults(World world)
             case Fault.Membership when !rotten:
                 ChangeMembership();
                 break;
-            case Fault.LogLoss when !rotten && victim.IsUp && MayLoseLog(victim):
+            case Fault.BitRot when !rotten && !hasLostLog && victim.IsUp && MayRot():
+                hasBitRot = true;
+                var newest = victim.Replica.State.View.Revision.Value;
+                var first = newest - world.Random.Next(40);
+                victim.Disk.BitRot.Corrupt(first, Math.Min(newest, first + world.Random.Next(40)));
+                break;
+            case Fault.LogLoss when !rotten && !hasBitRot && victim.IsUp && MayLoseLog(victim):
                 hasLostLog = true;
                 Crash(victim);
                 victim.Disk.LoseLog(withState: world.Random.Next(4) == 0);
                 break;
-            case Fault.Rot when !rotten && !hasLostLog && victim.IsUp && nextMember == FirstNewcomer:
+            case Fault.Rot when !rotten && !hasBitRot && !hasLostLog && victim.IsUp && nextMember == FirstNewcomer:
                 // One in a story, of three or five: of two or four that differ, nobody could tell who is right.
                 rotten = true;
                 Crash(victim);
@@ -125,6 +132,10 @@ sealed class Faults(World world)
                 break;
         }
     }
+
+    /// <summary>Only a minority at a time, so that every committed entry is on a member with a healthy state.</summary>
+    bool MayRot() =>
+        world.Members.Count(member => !member.IsGone && member.Disk.BitRot.IsPresent) < (world.Options.Members - 1) / 2;
 
     void Crash(SimMember member)
     {

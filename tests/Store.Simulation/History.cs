@@ -83,7 +83,14 @@ sealed class History
     {
         open.Remove(operation.Id);
         var view = member.Replica.State.View;
-        (operation.Answered, operation.Read, operation.ReadAt) = (step, view.Range(operation.Range!), view.Applied);
+        try
+        {
+            (operation.Answered, operation.Read, operation.ReadAt) = (step, view.Range(operation.Range!), view.Applied);
+        }
+        catch (EngineException)
+        {
+            // The client gets an error instead of corrupt data.
+        }
     }
 
     public void Check(CommittedLog log)
@@ -107,6 +114,8 @@ sealed class History
                 $"request {operation.Id} was acknowledged and is not in the log: {operation.Command}"
             );
         var result = operation.Reply.Result!;
+        if (result.Error == StoreError.ResponseCorrupt && expected.Error == StoreError.None)
+            return;
         if (
             result.Error != expected.Error
             || (

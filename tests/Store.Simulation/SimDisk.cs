@@ -20,6 +20,8 @@ sealed class SimDisk(World world)
 
     public MemoryEngine Engine { get; set; } = new();
 
+    public BitRot BitRot { get; set; } = new();
+
     /// <summary>Set while a snapshot is being installed: the log may only restart after it once it is there.</summary>
     public bool Held { get; set; }
 
@@ -97,6 +99,8 @@ sealed class SimDisk(World world)
         underWay.Clear();
         Held = false;
         CrashEngine(random);
+        if (BitRot.IsDetected && random.Next(4) == 0)
+            BitRot.Forget();
     }
 
     void CrashEngine(Random random)

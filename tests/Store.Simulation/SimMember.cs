@@ -50,7 +50,7 @@ sealed class SimMember(World world, NodeId id)
         if (IsUp || IsGone)
             return;
         incarnation++;
-        var state = StateMachine.Open(Disk.Engine, world.StateOptions);
+        var state = Disk.BitRot.Open(Disk.Engine, world.StateOptions);
         var start = Disk.Boot(state);
         foreach (var entry in start.Entries)
             issued[entry.Index] = entry;
@@ -176,8 +176,10 @@ sealed class SimMember(World world, NodeId id)
         {
             if (world.Options.Bug != Bug.CutUnflushedLog)
                 FlushEngine();
-            Do(() => Replica.EngineFlushed(Replica.State.Applied));
+            Do(() => Replica.EngineFlushed(Replica.State.View.Applied));
             CompactSome(1 + world.Random.Next(20));
+            if (flushes % 4 == 0 && world.Options.Bug != Bug.NeverScrub)
+                Disk.BitRot.Verify();
         }
         Later(world.Random.Next(200_000, 3_000_000), Flush);
     }
@@ -187,7 +189,7 @@ sealed class SimMember(World world, NodeId id)
         if (installing)
             return;
         var before = Replica.State.CompactedRows;
-        Replica.State.CompactSome(rows);
+        Replica.CompactSome(rows);
         if (world.Options.Bug == Bug.CompactTooFar && Replica.State.CompactedRows > before)
             Disk.DeleteRow(Replica.State.View.Compacted.Next);
     }
@@ -325,7 +327,8 @@ sealed class SimMember(World world, NodeId id)
             Disk.Engine = received[snapshot.Index].Fork();
             received.Clear();
             checkedApplied = snapshot.Index;
-            var state = StateMachine.Open(Disk.Engine, world.StateOptions);
+            Disk.BitRot = new();
+            var state = Disk.BitRot.Open(Disk.Engine, world.StateOptions);
             Do(() =>
             {
                 installing = false;

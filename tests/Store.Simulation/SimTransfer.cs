@@ -26,6 +26,7 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
 
     /// <summary>The checkpoint of the last round; null before it.</summary>
     MemoryEngine? content;
+    bool carriesCorruption;
     bool hasArrived;
     bool isTaken;
     bool isBlackHoled;
@@ -82,6 +83,12 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
 
     void BeginRound()
     {
+        if (world.Options.Bug != Bug.SendUnverified && !sender.Disk.BitRot.Verify())
+        {
+            CloseSender(delivered: false);
+            return;
+        }
+        carriesCorruption |= sender.Disk.BitRot.IsPresent;
         (round, roundLeft) = (round + 1, 1 + world.Random.Next(RoundMicrosecondsMax));
         content = round == rounds ? sender.Disk.Engine.Fork() : null;
         message = sender.Checkpoint(receiver.Id);
@@ -94,6 +101,8 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
         roundLeft -= StepMicroseconds;
         if (roundLeft > 0 || content is null)
             return;
+        if (carriesCorruption)
+            throw new SimulationFailureException($"corruption has spread from {sender.Id} to {receiver.Id}");
         hasArrived = true;
         world.SnapshotsSent++;
         world.MultiRoundSnapshots += rounds > 1 ? 1 : 0;

@@ -114,7 +114,17 @@ sealed class SimWatcher(World world, int number)
                 stream.TickProgress();
             stream.Take();
             var answers = new List<WatchAnswer>();
-            var more = stream.Pull(member.Replica.State.View.Events, answers);
+            bool more;
+            try
+            {
+                more = stream.Pull(member.Replica.State.View.Events, answers);
+            }
+            catch (EngineException)
+            {
+                // The stream ends with an error, and the client resumes at another member.
+                watcher.Connect();
+                return;
+            }
             foreach (var answer in answers)
             {
                 watcher.Hear(answer);

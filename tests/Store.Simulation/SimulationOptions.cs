@@ -57,7 +57,10 @@ public enum Fault
 
     /// <summary>Planned leader transfers, and faults between the rounds of a snapshot transfer.</summary>
     Transfer = 1 << 14,
-    All = Transfer | Network | Partition | Crash | Pause | Clock | SlowDisk | Membership | Rot | LogLoss,
+
+    /// <summary>Stored rows of a running member fail their checksum.</summary>
+    BitRot = 1 << 10,
+    All = BitRot | Transfer | Network | Partition | Crash | Pause | Clock | SlowDisk | Membership | Rot | LogLoss,
 }
 
 /// <summary>Deliberate mistakes, each in the place where a real one would be made.</summary>
@@ -113,6 +116,12 @@ public enum Bug
 
     /// <summary>Nobody compares states, so that a member whose state has rotted goes on with it.</summary>
     NeverCompare,
+
+    /// <summary>A snapshot is sent without verifying its files.</summary>
+    SendUnverified,
+
+    /// <summary>There is no scrubber, so corruption in rows that are not read stays.</summary>
+    NeverScrub,
 
     /// <summary>A leader counts members for entries of earlier terms (Raft, figure 8).</summary>
     CommitOldTermByCounting,

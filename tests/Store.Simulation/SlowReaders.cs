@@ -33,8 +33,15 @@ sealed class SlowReaders(World world)
                 var revision = new Revision(
                     random.NextInt64(Math.Max(1, view.Compacted.Value), view.Revision.Next.Value)
                 );
-                ReadKeys(view, revision);
-                ReadEvents(view, revision);
+                try
+                {
+                    ReadKeys(view, revision);
+                    ReadEvents(view, revision);
+                }
+                catch (EngineException)
+                {
+                    // The state that is being replaced is corrupt.
+                }
             });
         }
     }

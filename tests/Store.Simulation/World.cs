@@ -98,6 +98,7 @@ public sealed class World
             when (broken
                     is InvariantException
                         or SimulationFailureException
+                        or EngineException
                         or InvalidOperationException
                         or ArgumentException
                         or NullReferenceException
@@ -231,7 +232,11 @@ public sealed class World
         }
         var until = Schedule.Now + 120_000_000;
         Probe(until);
-        if (!Schedule.RunUntil(until, () => probes.Exists(Committed.Contains) && AllApplied() && AllAgree()))
+        if (
+            !Schedule.RunUntil(until, () =>
+                probes.Exists(Committed.Contains) && AllApplied() && AllAgree() && AllIntact()
+            )
+        )
             throw new SimulationFailureException($"after healing the members do not come together: {Standing()}");
         Schedule.RunUntil(until, () => watchers.TrueForAll(watcher => watcher.HasSeen(Committed.Model.Revision)));
     }
@@ -274,6 +279,9 @@ public sealed class World
         return views.TrueForAll(view => view.StateHash == views[0].StateHash && view.Cluster.Alarms.IsEmpty);
     }
 
+    bool AllIntact() =>
+        !Members.Any(member => member.IsUp && Committed.Model.IsMember(member.Id) && member.Disk.BitRot.IsPresent);
+
     string Standing() =>
         string.Join(
             "; ",
@@ -282,7 +290,7 @@ public sealed class World
                     ? $"{member.Id}: {member.Replica.Status.Role} term {member.Replica.Status.Term} commit"
                         + $" {member.Replica.Status.Commit} applied {member.Replica.Status.Applied} of"
                         + $" {Committed.Last} {member.Replica.Status.Config} hash"
-                        + $" {member.Replica.State.View.StateHash:x} diverged"
+                        + $" {member.Replica.State.View.StateHash:x} {member.Replica.Condition} diverged"
                         + $" [{string.Join(' ', member.Cluster.Diverged)}] recovery {member.Replica.Status.Recovery}"
                     : $"{member.Id}: {(member.IsGone ? "gone" : "down")}"
             )

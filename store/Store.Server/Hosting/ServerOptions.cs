@@ -145,6 +145,11 @@ public sealed record IntegrityOptions
 
     /// <summary>How often it is looked whether there was a compaction; zero: never.</summary>
     public TimeSpan AfterCompactionInterval { get; init; }
+
+    /// <summary>The pause between two passes of the scrubber. Zero disables it.</summary>
+    public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromMinutes(10);
+
+    public long ScrubBytesPerSecond { get; init; } = 8 << 20;
 }
 
 /// <summary>What plain HTTP on the client ports may do.</summary>

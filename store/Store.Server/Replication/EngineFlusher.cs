@@ -36,6 +36,8 @@ sealed class EngineFlusher : IDisposable
     StateView? newest;
     IndexAge index;
     bool isWanted;
+    bool mustSave;
+    bool wasCorrupt;
     bool stopping;
 
     public EngineFlusher(
@@ -61,6 +63,9 @@ sealed class EngineFlusher : IDisposable
         lock (gate)
         {
             newest = view;
+            // With a current index the next start does not have to read the corrupt rows.
+            if (wasCorrupt != engine.IsCorrupt && (wasCorrupt = !wasCorrupt))
+                SaveIndex();
             if (view.Applied == durable || isWanted)
                 return;
             if (
@@ -96,12 +101,12 @@ sealed class EngineFlusher : IDisposable
             (engine, durable, newest, index, isWanted) = (replacement, durableUpTo, null, default, false);
     }
 
-    /// <summary>The saved index was deleted: saves a new one if that is worthwhile.</summary>
-    public void IndexLost()
+    /// <summary>Saves the index soon, whatever its age.</summary>
+    public void SaveIndex()
     {
         lock (gate)
         {
-            index = default;
+            mustSave = true;
             if (newest is not null)
                 Want();
         }
@@ -173,7 +178,7 @@ sealed class EngineFlusher : IDisposable
             if (engine != target)
                 return;
             (durable, durableBytes, sinceTimestamp) = (view.Applied, view.LiveBytes, time.GetTimestamp());
-            isOld = index.IsWorthSaving(view);
+            (isOld, mustSave) = (mustSave || index.IsWorthSaving(view), false);
         }
         flushed(view.Applied);
         var began = time.GetTimestamp();
@@ -183,7 +188,7 @@ sealed class EngineFlusher : IDisposable
         {
             if (engine != target)
                 return;
-            isWanted = false;
+            isWanted = mustSave;
             // Also after a failure: whoever has no space does not want the next try at once, and needs compaction.
             if (isOld && time.GetTimestamp() is var now)
                 (index, restsUntil) = (IndexAge.SavedAt(view), now + RestFactor * (now - began));

@@ -19,6 +19,7 @@ sealed class LogWriter : IDisposable
     List<PersistRequest> queued = [];
     List<PersistRequest> writing = [];
     LogIndex? cutTo;
+    Action? maintenance;
     bool stopping;
 
     public LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Exception> failed)
@@ -45,6 +46,16 @@ sealed class LogWriter : IDisposable
         bell.Ring();
     }
 
+    /// <summary>Runs the operation on the writer's thread, between two writes. One caller at a time. The task does not
+    /// complete if the writer has stopped.</summary>
+    public Task<T> RunAsync<T>(Func<WriteAheadLog, T> operation)
+    {
+        var task = new Task<T>(() => operation(log), TaskCreationOptions.RunContinuationsAsynchronously);
+        Volatile.Write(ref maintenance, () => task.RunSynchronously(TaskScheduler.Default));
+        bell.Ring();
+        return task;
+    }
+
     void Run()
     {
         try
@@ -68,6 +79,8 @@ sealed class LogWriter : IDisposable
     {
         while (true)
         {
+            if (Volatile.Read(ref maintenance) is not null)
+                Interlocked.Exchange(ref maintenance, null)!();
             lock (gate)
             {
                 if (queued.Count > 0 || cutTo is not null || stopping)

@@ -225,9 +225,23 @@ public sealed class StoreNode : IAsyncDisposable
         Loop.Start();
         background = Task.WhenAll(
             FailWithAsync(PublishAttributesAsync()),
+            FailWithAsync(NewScrubber().RunAsync()),
             FailWithAsync(new ContentChecks(options.Integrity, Loop, time).RunAsync(stopping.Token))
         );
     }
+
+    Scrubber NewScrubber() =>
+        new(
+            options.Integrity,
+            data,
+            () => Volatile.Read(ref engine),
+            flusher,
+            writer,
+            Loop,
+            time,
+            logger,
+            stopping.Token
+        );
 
     /// <summary>Work in the background that nobody expects to fail must not end in silence. The shutdown waits for it,
     /// and must not be broken off by it.</summary>

@@ -60,5 +60,8 @@ sealed class HealthService(ReplicaLoop loop, IHostApplicationLifetime lifetime, 
         }
     }
 
-    ServingStatus Now => loop.Condition is State.StateCondition.Rebuilding or State.StateCondition.Halted ? ServingStatus.NotServing : ServingStatus.Serving;
+    ServingStatus Now =>
+        loop.Condition is State.StateCondition.Rebuilding or State.StateCondition.Halted
+            ? ServingStatus.NotServing
+            : ServingStatus.Serving;
 }

@@ -220,7 +220,9 @@ public sealed partial class Replica
         if (IsSettled(finding))
             return;
         var stop = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt };
-        ProposeAsLeader(finding.IsNone ? new() { Alarm = stop } : new() { Divergence = new() { MemberId = finding.Value } });
+        ProposeAsLeader(
+            finding.IsNone ? new() { Alarm = stop } : new() { Divergence = new() { MemberId = finding.Value } }
+        );
     }
 
     void TakeReport(Message.CorruptionReport report)
@@ -256,7 +258,12 @@ public sealed partial class Replica
             var responds = member == self || comparison?.HasTold(member) == true;
             if (isCorrupt ? cluster.HasCorruptAlarm(member) : !(responds && cluster.Corrupted.Contains(member)))
                 continue;
-            var verdict = new Divergence { MemberId = member.Value, Corrupt = true, Healed = !isCorrupt };
+            var verdict = new Divergence
+            {
+                MemberId = member.Value,
+                Corrupt = true,
+                Healed = !isCorrupt,
+            };
             ProposeAsLeader(new() { Divergence = verdict });
         }
     }
@@ -269,7 +276,9 @@ public sealed partial class Replica
             return;
         bool IsSuspect(NodeId member) => IsKnownCorrupt(member) || diverged.Contains(member);
         var heir = status
-            .Followers.Where(member => !member.IsLearner && IsActive(member.Id) && member.Match.Next >= status.FirstIndex)
+            .Followers.Where(member =>
+                !member.IsLearner && IsActive(member.Id) && member.Match.Next >= status.FirstIndex
+            )
             .Where(member => halted ? ReportOf(member.Id) != CorruptionKind.Halted : !IsSuspect(member.Id))
             .OrderBy(member => member.Id == triedHeir)
             .ThenBy(member => IsSuspect(member.Id))

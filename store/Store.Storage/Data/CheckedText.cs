@@ -19,14 +19,27 @@ static class CheckedText
 {
     const string CrcName = "crc32c";
 
-    internal static void Write(string path, params IEnumerable<(string Name, string Value)> lines)
+    internal static void Write(string path, params IEnumerable<(string Name, string Value)> lines) =>
+        Disk.WriteAtomically(path, Encode(lines));
+
+    /// <summary>Rewrites the file if the disk does not have these lines. Returns what was wrong, or null.</summary>
+    internal static string? Repair(string path, IEnumerable<(string Name, string Value)> lines, ScrubReader reader)
+    {
+        var expected = Encode(lines);
+        var problem = reader.FindCorruption(path, content => StateFileChecks.Equal(content, expected));
+        if (problem is not null)
+            Disk.WriteAtomically(path, expected);
+        return problem;
+    }
+
+    static byte[] Encode(IEnumerable<(string Name, string Value)> lines)
     {
         var text = new StringBuilder();
         foreach (var (name, value) in lines)
             text.Append(name).Append(' ').Append(value).Append('\n');
         var crc = Crc(text.ToString());
         text.Append(CrcName).Append(' ').Append(crc).Append('\n');
-        Disk.WriteAtomically(path, Encoding.UTF8.GetBytes(text.ToString()));
+        return Encoding.UTF8.GetBytes(text.ToString());
     }
 
     /// <summary>The lines by name; null when there is no such file.</summary>

@@ -271,13 +271,27 @@ public sealed class DataDirectory : IDisposable
     public void Begin(DataOwner identity)
     {
         Invariant.Require(Identity is null);
-        CheckedText.Write(
-            IdentityFile,
+        CheckedText.Write(IdentityFile, IdentityLines(identity));
+        Identity = identity;
+    }
+
+    static (string, string)[] IdentityLines(DataOwner identity) =>
+        [
             ("format", $"{Format}"),
             ("cluster", identity.ClusterId.ToString("x", CultureInfo.InvariantCulture)),
-            ("member", $"{identity.Member}")
-        );
-        Identity = identity;
+            ("member", $"{identity.Member}"),
+        ];
+
+    /// <summary>Rewrites the small files that differ on disk from what this process knows. Returns what was wrong with
+    /// each. For a member that runs.</summary>
+    public IEnumerable<string> RepairSmallFiles(ScrubReader reader)
+    {
+        string?[] problems =
+        [
+            CheckedText.Repair(IdentityFile, IdentityLines(Identity!.Value), reader),
+            folders!.RepairPointer(reader),
+        ];
+        return problems.OfType<string>();
     }
 
     /// <summary>Sends, receives and installs snapshots of the state. After <see cref="OpenStorage"/>.</summary>

@@ -80,8 +80,18 @@ sealed class StateFolders
     /// <summary>From here on the folder is the one in use, durably.</summary>
     internal void Use(string engine, InstalledSnapshot installed)
     {
-        Point(folder, engine, installed);
-        (Current, Installed) = (engine, installed);
+        lock (gate)
+        {
+            Point(folder, engine, installed);
+            (Current, Installed) = (engine, installed);
+        }
+    }
+
+    /// <inheritdoc cref="CheckedText.Repair"/>
+    internal string? RepairPointer(ScrubReader reader)
+    {
+        lock (gate)
+            return CheckedText.Repair(CurrentFileOf(folder), PointerLines(Current, Installed), reader);
     }
 
     /// <summary>The received snapshot for this point that is complete but not in use, if any.</summary>
@@ -127,12 +137,15 @@ sealed class StateFolders
             ? number
             : 0;
 
-    static void Point(string folder, string engine, InstalledSnapshot? installed)
+    static void Point(string folder, string engine, InstalledSnapshot? installed) =>
+        CheckedText.Write(CurrentFileOf(folder), PointerLines(engine, installed));
+
+    static List<(string, string)> PointerLines(string engine, InstalledSnapshot? installed)
     {
         List<(string, string)> lines = [("format", $"{Format}"), ("folder", Path.GetFileName(engine))];
         if (installed is { } from)
             lines.Add(("installed", $"{from.Index} {from.Term}"));
-        CheckedText.Write(CurrentFileOf(folder), lines);
+        return lines;
     }
 }
 

@@ -39,7 +39,14 @@ sealed unsafe partial class DatabaseHandle
         foreach (var family in Families)
         {
             nint error = 0;
-            rocksdb_set_options_cf(handle, family, 1, ["disable_auto_compactions"], [paused ? "true" : "false"], ref error);
+            rocksdb_set_options_cf(
+                handle,
+                family,
+                1,
+                ["disable_auto_compactions"],
+                [paused ? "true" : "false"],
+                ref error
+            );
             Check(error);
         }
     }

@@ -31,7 +31,9 @@ sealed class EngineCorruption(string directory, Action<string>? found)
     internal void Attach(DatabaseHandle opened)
     {
         if (File.Exists(MarkerPath))
-            Report($"{directory}: corruption was detected before the last restart; the file '{MarkerName}' has details");
+            Report(
+                $"{directory}: corruption was detected before the last restart; the file '{MarkerName}' has details"
+            );
         lock (gate)
         {
             database = opened;

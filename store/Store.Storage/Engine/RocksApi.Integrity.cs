@@ -21,10 +21,16 @@ static unsafe partial class RocksApi
     internal static partial void rocksdb_livefiles_storage_info_options_destroy(nint options);
 
     [LibraryImport(Library)]
-    internal static partial void rocksdb_livefiles_storage_info_options_set_include_checksum_info(nint options, byte value);
+    internal static partial void rocksdb_livefiles_storage_info_options_set_include_checksum_info(
+        nint options,
+        byte value
+    );
 
     [LibraryImport(Library)]
-    internal static partial void rocksdb_livefiles_storage_info_options_set_wal_size_for_flush(nint options, ulong bytes);
+    internal static partial void rocksdb_livefiles_storage_info_options_set_wal_size_for_flush(
+        nint options,
+        ulong bytes
+    );
 
     [LibraryImport(Library)]
     internal static partial nint rocksdb_get_livefiles_storage_info(nint database, nint options, ref nint error);
@@ -48,7 +54,20 @@ static unsafe partial class RocksApi
     internal static partial nint rocksdb_livefiles_storage_info_file_checksum_func_name(nint files, nuint index);
 
     [LibraryImport(Library)]
-    internal static partial nint rocksdb_eventlistener_create(nint state, delegate* unmanaged<nint, void> destructor, delegate* unmanaged<nint, void> flushBegin, delegate* unmanaged<nint, void> flushCompleted, delegate* unmanaged<nint, void> compactionBegin, delegate* unmanaged<nint, void> compactionCompleted, delegate* unmanaged<nint, void> subcompactionBegin, delegate* unmanaged<nint, void> subcompactionCompleted, delegate* unmanaged<nint, void> fileIngested, delegate* unmanaged<nint, uint, nint, void> backgroundError, delegate* unmanaged<nint, void> stallChanged, delegate* unmanaged<nint, void> memtableSealed);
+    internal static partial nint rocksdb_eventlistener_create(
+        nint state,
+        delegate* unmanaged<nint, void> destructor,
+        delegate* unmanaged<nint, void> flushBegin,
+        delegate* unmanaged<nint, void> flushCompleted,
+        delegate* unmanaged<nint, void> compactionBegin,
+        delegate* unmanaged<nint, void> compactionCompleted,
+        delegate* unmanaged<nint, void> subcompactionBegin,
+        delegate* unmanaged<nint, void> subcompactionCompleted,
+        delegate* unmanaged<nint, void> fileIngested,
+        delegate* unmanaged<nint, uint, nint, void> backgroundError,
+        delegate* unmanaged<nint, void> stallChanged,
+        delegate* unmanaged<nint, void> memtableSealed
+    );
 
     [LibraryImport(Library)]
     internal static partial void rocksdb_options_add_eventlistener(nint options, nint listener);
@@ -60,8 +79,21 @@ static unsafe partial class RocksApi
     internal static partial void rocksdb_reset_status(nint status);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial void rocksdb_set_options_cf(nint database, nint family, int count, string[] names, string[] values, ref nint error);
+    internal static partial void rocksdb_set_options_cf(
+        nint database,
+        nint family,
+        int count,
+        string[] names,
+        string[] values,
+        ref nint error
+    );
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial void rocksdb_set_db_options(nint database, int count, string[] names, string[] values, ref nint error);
+    internal static partial void rocksdb_set_db_options(
+        nint database,
+        int count,
+        string[] names,
+        string[] values,
+        ref nint error
+    );
 }

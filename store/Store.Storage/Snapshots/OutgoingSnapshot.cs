@@ -12,7 +12,12 @@ public sealed class OutgoingSnapshot : IDisposable
     /// <summary>Only files that can be verified are sent. RocksDB recreates the others, such as OPTIONS.</summary>
     /// <param name="written">The files of the checkpoint, according to its MANIFEST.</param>
     /// <param name="source">Of the engine that the checkpoint shares its files with.</param>
-    internal OutgoingSnapshot(string folder, SnapshotMetadata metadata, List<StateFile> written, EngineCorruption source)
+    internal OutgoingSnapshot(
+        string folder,
+        SnapshotMetadata metadata,
+        List<StateFile> written,
+        EngineCorruption source
+    )
     {
         (Folder, Metadata, this.source) = (folder, metadata, source);
         var manifest = written.Single(file => file.IsManifest).Name;
@@ -20,7 +25,9 @@ public sealed class OutgoingSnapshot : IDisposable
         Tables = written.Where(file => file.IsTable).ToDictionary(file => file.Name, StringComparer.Ordinal);
         string[] index = HasIntactIndex() ? [SavedPieces.FileName] : [];
         var files = new List<CheckpointFile>();
-        foreach (var name in Tables.Keys.Concat([manifest, StateFile.CurrentName, .. index]).Order(StringComparer.Ordinal))
+        foreach (
+            var name in Tables.Keys.Concat([manifest, StateFile.CurrentName, .. index]).Order(StringComparer.Ordinal)
+        )
         {
             var file = new FileInfo(Path.Combine(folder, name));
             Verify(name, () => files.Add(new(name, file.Length, file.LastWriteTimeUtc)));
@@ -39,8 +46,7 @@ public sealed class OutgoingSnapshot : IDisposable
 
     /// <summary>Runs an operation that reads or checks a file. Corruption is reported to the source engine.</summary>
     /// <exception cref="StorageException">The operation failed.</exception>
-    internal void Verify(string name, Action operation) =>
-        Disk.Try(Path.Combine(Folder, name), "cannot be read", () =>
+    internal void Verify(string name, Action operation) => Disk.Try(Path.Combine(Folder, name), "cannot be read", () =>
         {
             try
             {

@@ -175,6 +175,32 @@ public sealed class WriteAheadLog : IDisposable
         segments.RemoveRange(0, keepFrom);
     }
 
+    /// <summary>The segments in use, oldest first.</summary>
+    public IReadOnlyList<SegmentExtent> Extents() =>
+        [
+            .. segments.Select(segment => new SegmentExtent(
+                segment.Path,
+                segment.Path == active.Path ? active.UsedBytes : null
+            )),
+        ];
+
+    /// <summary>Continues in a new segment, which repeats the hard state from memory. A <see cref="Cut"/> at the
+    /// returned index removes all older segments, unless that entry is overwritten first.</summary>
+    public LogIndex StartNewSegment()
+    {
+        try
+        {
+            Roll();
+            return durable.LastIndex;
+        }
+        // A full disk fails the draft, before anything has changed.
+        catch (StorageException e) when (e.ExitCode != Protocol.ExitCode.DiskFull)
+        {
+            failure = e;
+            throw;
+        }
+    }
+
     void Add(PersistRequest request)
     {
         if (request.Snapshot is { } snapshot)

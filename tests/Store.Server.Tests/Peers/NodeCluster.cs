@@ -26,6 +26,8 @@ sealed class NodeCluster : IAsyncDisposable
         nodes = new StoreNode?[count];
     }
 
+    IntegrityOptions Integrity { get; init; } = new();
+
     public StoreNode this[int i] => nodes[i] ?? throw new InvalidOperationException($"member {i} is down");
 
     public IEnumerable<StoreNode> Running => nodes.OfType<StoreNode>();
@@ -36,10 +38,14 @@ sealed class NodeCluster : IAsyncDisposable
         int members,
         int spare = 0,
         TlsOptions? tls = null,
-        ILogger? logger = null
+        ILogger? logger = null,
+        IntegrityOptions? integrity = null
     )
     {
-        var cluster = new NodeCluster(members + spare, tls, logger ?? NullLogger.Instance);
+        var cluster = new NodeCluster(members + spare, tls, logger ?? NullLogger.Instance)
+        {
+            Integrity = integrity ?? new(),
+        };
         for (var i = 0; i < members; i++)
             await cluster.StartAsync(i, cluster.Options(i, Enumerable.Range(0, members)));
         return cluster;
@@ -59,6 +65,7 @@ sealed class NodeCluster : IAsyncDisposable
             HeartbeatIntervalMs = 20,
             ElectionTimeoutMs = 400,
             SnapshotCatchUpEntries = 50,
+            Integrity = Integrity,
         };
 
     public string Url(int i) => $"{(tls is null ? "http" : "https")}://127.0.0.1:{ports[i]}";

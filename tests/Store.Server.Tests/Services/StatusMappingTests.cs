@@ -133,7 +133,7 @@ public class StatusMappingTests
     [InlineData(
         StoreError.MemberRebuilding,
         StatusCode.Unavailable,
-        "etcdserver: the state of this member differs and is being rebuilt: ask another member"
+        "etcdserver: the state of this member is corrupt and is being rebuilt; use another member"
     )]
     [InlineData(StoreError.WatchCanceled, StatusCode.Cancelled, "etcdserver: watch canceled")]
     [InlineData(StoreError.StreamSorted, StatusCode.Unimplemented, "RangeStream does not support custom sort orders")]

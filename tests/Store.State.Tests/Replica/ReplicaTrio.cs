@@ -11,6 +11,7 @@ namespace Store.State.Tests;
 sealed class ReplicaTrio
 {
     readonly Dictionary<NodeId, Replica> replicas = [];
+    readonly Dictionary<NodeId, CorruptibleEngine> engines = [];
     readonly HashSet<NodeId> cut = [];
     readonly HashSet<NodeId> hanging = [];
     readonly List<Reply> replies = [];
@@ -25,7 +26,8 @@ sealed class ReplicaTrio
         int count = 3,
         long quotaBytes = 2L << 30,
         bool settled = false,
-        Func<ReplicaOptions, ReplicaOptions>? options = null
+        Func<ReplicaOptions, ReplicaOptions>? options = null,
+        long valueCacheBytes = 40 << 20
     )
     {
         Ids = [.. Enumerable.Range(1, count).Select(i => new NodeId((ulong)i))];
@@ -42,7 +44,10 @@ sealed class ReplicaTrio
             replicas[id] = new(
                 options is null ? Options(id) : options(Options(id)),
                 start,
-                StateMachine.Open(new MemoryEngine(), new() { QuotaBytes = quotaBytes }),
+                StateMachine.Open(
+                    engines[id] = new(),
+                    new() { QuotaBytes = quotaBytes, ValueCacheBytes = valueCacheBytes }
+                ),
                 new Random((int)id.Value)
             );
         }
@@ -80,6 +85,8 @@ sealed class ReplicaTrio
 
     /// <summary>Nothing reaches the member and nothing leaves it.</summary>
     public void Cut(Replica replica) => cut.Add(replica.Status.Id);
+
+    public CorruptibleEngine EngineOf(Replica replica) => engines[replica.Status.Id];
 
     public void Heal() => cut.Clear();
 

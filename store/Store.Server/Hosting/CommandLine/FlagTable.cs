@@ -86,9 +86,15 @@ static class FlagTable
         Duration("watch-progress-notify-interval", "10m0s", "Interval of progress notifications to idle watchers."),
         Duration("corrupt-check-time", "0s", "How often the leader compares all that members hold; 0s is never."),
         Duration(
+            "scrub-interval",
+            "10m0s",
+            "Ours: pause between two background verifications of all files of this member; 0s disables them."
+        ),
+        new("scrub-bytes-per-second", FlagKind.Size, "8MiB", "Ours: maximum read rate of that verification."),
+        Duration(
             "compact-hash-check-time",
             "1m0s",
-            "The same after compactions, where the feature gate CompactHashCheck is on."
+            "As --corrupt-check-time, but after compactions, where the feature gate CompactHashCheck is on."
         ),
         Text(
             "feature-gates",

@@ -122,7 +122,10 @@ sealed class HealthChecks
             return;
         var excluded = http.Request.Query["exclude"];
         // With ?degraded=true, a member that serves what it can of a corrupt state stays behind its load balancer.
-        if (http.Request.Query["degraded"] == "true" && loop is { Condition: StateCondition.Degraded, View.Cluster.IsCorrupt: false })
+        if (
+            http.Request.Query["degraded"] == "true"
+            && loop is { Condition: StateCondition.Degraded, View.Cluster.IsCorrupt: false }
+        )
             excluded = StringValues.Concat(excluded, "data_corruption");
         var single = http.Request.Path.Value![prefix.Length..].Trim('/');
         Check[] chosen = [.. checks.Where(c => single.Length == 0 ? !excluded.Contains(c.Name) : c.Name == single)];

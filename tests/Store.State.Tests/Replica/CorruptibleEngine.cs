@@ -1,0 +1,25 @@
+namespace Store.State.Tests;
+
+/// <summary>While <see cref="IsCorrupt"/> is set, no value can be read from this engine.</summary>
+sealed class CorruptibleEngine : IKeyValueEngine
+{
+    readonly MemoryEngine engine = new();
+
+    public bool IsCorrupt { get; set; }
+
+    public long AllocatedBytes => engine.AllocatedBytes;
+
+    public void Write(EngineBatch batch) => engine.Write(batch);
+
+    public byte[]? Get(Table table, ReadOnlySpan<byte> key) =>
+        IsCorrupt ? throw new EngineException("checksum mismatch") { IsCorruption = true } : engine.Get(table, key);
+
+    public IEnumerable<EngineRow> Scan(Table table, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to) =>
+        engine.Scan(table, from, to);
+
+    public IEngineSnapshot Snapshot() => engine.Snapshot();
+
+    public void Save(IEnumerable<ReadOnlyMemory<byte>> pieces) => engine.Save(pieces);
+
+    public IEnumerable<byte[]> Saved() => engine.Saved();
+}
