@@ -55,6 +55,7 @@ soak: export BACKUP_SEEDS ?= 100
 soak: export DIFFERENTIAL_REQUESTS ?= 100000
 soak: export FAULT_SECONDS ?= 600
 soak: export SNAPSHOT_KILLS ?= 20
+soak: export BIT_FLIPS ?= 200
 soak: export RANGE_MEMORY_MIB ?= 1024
 soak: export FUZZ_CASES ?= 2000
 soak: export TLS_ROTATIONS ?= 30

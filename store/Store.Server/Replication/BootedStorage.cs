@@ -26,7 +26,12 @@ sealed record BootedStorage(
     /// or its disk was lost and it does not know what it has promised.
     /// </summary>
     public bool IsNew =>
-        Start.Snapshot.Index == LogIndex.Zero && Start.HardState is { Term.Value: 1, VotedFor.IsNone: true };
+        Start.Snapshot.Index == LogIndex.Zero
+        && Start.HardState is { Term.Value: 1, VotedFor.IsNone: true, Recovering: false };
+
+    /// <summary><see cref="State"/> is an empty placeholder, and the log does not reach back far enough to rebuild
+    /// it.</summary>
+    public bool IsStateLost => State.Applied < Start.Applied;
 
     /// <summary>
     /// Once a member has begun its data directory alone says who it is: --initial-cluster and the rest are for the
@@ -41,7 +46,7 @@ sealed record BootedStorage(
     )
     {
         var started = Stopwatch.GetTimestamp();
-        var data = DataDirectory.Open(options.DataDirectory, options.WalDirectory);
+        var data = OpenDirectory(options);
         try
         {
             // A token is for new clusters alone. Records also name the members of one that runs.
@@ -72,7 +77,20 @@ sealed record BootedStorage(
                 : options.InitialClusterState == InitialClusterState.New
                     ? await JoinedCluster.BeginAsync(options, tls, time, cancellationToken)
                 : await JoinedCluster.AskAsync(options, tls, time, cancellationToken);
-            var booted = Open(options, data, clusterId, self, members, logger);
+            var rebuild = new StartupRebuild(options, tls, time, logger);
+            BootedStorage? booted = null;
+            while (booted is null)
+            {
+                try
+                {
+                    var known = members.Count > 0 ? members : rebuild.Members;
+                    booted = Open(options, data, new(clusterId, self), known, rebuild.IsStateLost, logger);
+                }
+                catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
+                {
+                    await rebuild.PrepareAsync(data, e, cancellationToken);
+                }
+            }
             foreach (var notice in data.Notices)
                 Server.Log.DataNotice(logger, notice);
             var how =
@@ -98,6 +116,18 @@ sealed record BootedStorage(
         }
     }
 
+    static DataDirectory OpenDirectory(ServerOptions options)
+    {
+        try
+        {
+            return DataDirectory.Open(options.DataDirectory, options.WalDirectory);
+        }
+        catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
+        {
+            throw StartupRebuild.Unrecoverable(options, e, "no copy of the identity is intact, so replace this member");
+        }
+    }
+
     /// <summary>Does to the disk what a start with --force-new-cluster does, and starts nobody.</summary>
     public static void Force(ServerOptions options)
     {
@@ -112,9 +142,9 @@ sealed record BootedStorage(
                 ForceNewCluster = true,
             },
             data,
-            owner.ClusterId,
-            owner.Member,
+            owner,
             [],
+            isStateLost: false,
             NullLogger.Instance
         );
         forced.Engine.Dispose();
@@ -137,15 +167,20 @@ sealed record BootedStorage(
     static BootedStorage Open(
         ServerOptions options,
         DataDirectory data,
-        ulong clusterId,
-        NodeId self,
+        DataOwner identity,
         IReadOnlyList<ClusterMember> members,
+        bool isStateLost,
         ILogger logger
     )
     {
-        var identity = new DataOwner(clusterId, self);
+        var (clusterId, self) = identity;
         var started = Stopwatch.GetTimestamp();
-        var storage = data.OpenStorage(identity, NodeOptions.Wal(options, logger), NodeOptions.Rocks(options, logger));
+        var storage = data.OpenStorage(
+            identity,
+            NodeOptions.Wal(options, logger),
+            NodeOptions.Rocks(options, logger),
+            isStateLost ? null : StateMachine.PointOf
+        );
         Server.Log.BackendOpened(logger, data.Path, FlagSyntax.Duration(Stopwatch.GetElapsedTime(started)));
         try
         {
@@ -160,6 +195,17 @@ sealed record BootedStorage(
                     ExitCode = ExitCode.Success,
                 };
             var content = storage.Content;
+            if (isStateLost && state.Applied < content.Start.Index)
+                return new(
+                    clusterId,
+                    self,
+                    data,
+                    storage.Log,
+                    storage.Engine,
+                    state,
+                    WithoutState(content, members),
+                    members
+                );
             if (data.Identity is null)
                 data.Begin(identity);
             else if (!IsEmpty(content))
@@ -190,6 +236,11 @@ sealed record BootedStorage(
             throw;
         }
     }
+
+    /// <summary>The configuration is lost with the state. Until a snapshot brings it back, all members count as
+    /// learners: this member can ask them for the state, and it votes, but it does not campaign.</summary>
+    static RaftStart WithoutState(WalContent log, IReadOnlyList<ClusterMember> members) =>
+        new(log.HardState, log.Start, log.Entries, log.Start.Index, new([], [.. members.Select(member => member.Id)]));
 
     static bool IsEmpty(WalContent content) =>
         content.Entries.Count == 0 && content.HardState == default && content.Start.Index == LogIndex.Zero;

@@ -68,7 +68,7 @@ static class JoinedCluster
             ExitCode = ExitCode.DataMissing,
         };
 
-    static List<string> Others(ServerOptions options) =>
+    public static List<string> Others(ServerOptions options) =>
         [
             .. options
                 .InitialCluster.SelectMany(member => member.PeerUrls)
@@ -120,6 +120,29 @@ static class JoinedCluster
             $"cannot fetch cluster info from peer urls {string.Join(',', others)}: {failure}; check that the"
                 + " other members run, or use --initial-cluster-state=new"
         );
+    }
+
+    /// <summary>Polls the URLs until a running member of the cluster responds, and returns its member list. Null if
+    /// none has responded within a minute.</summary>
+    public static async Task<IReadOnlyList<ClusterMember>?> FindRunningAsync(
+        ulong clusterId,
+        IReadOnlyList<string> urls,
+        TlsDialing tls,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
+    {
+        var started = time.GetTimestamp();
+        do
+        {
+            await foreach (var asked in Task.WhenEach(urls.Select(url => TryAskAsync(tls, url, cancellationToken))))
+            {
+                if (await asked is { Members.Count: > 0 } running && running.ClusterId == clusterId)
+                    return running.Members;
+            }
+            await Task.Delay(Pause, time, cancellationToken);
+        } while (time.GetElapsedTime(started) < Patience);
+        return null;
     }
 
     static bool IsNoAnswer(Exception exception) =>

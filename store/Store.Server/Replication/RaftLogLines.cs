@@ -35,6 +35,12 @@ sealed class RaftLogLines(ILogger logger)
         if (!ReferenceEquals(before?.Config, status.Config) && before?.Config.Equals(status.Config) != true)
             Say("VotersChanged", $"{status.Id} switched to configuration {Words(status.Config)}");
         TellLeader(before?.Leader ?? NodeId.None, status);
+        if (status.Recovery == (before?.Recovery ?? RecoveryPhase.None))
+            return;
+        if (status.RecoveryText is { } text)
+            Log.LogRecovering(logger, text);
+        else
+            Log.LogRecovered(logger);
     }
 
     void TellLeader(NodeId before, RaftStatus status)

@@ -15,7 +15,8 @@ namespace Store.Server;
 static class RestoredMembership
 {
     /// <summary>A new cluster begins in term 1 without a vote, and its first election is for term 2.</summary>
-    static bool HasServed(HardState hardState) => hardState.Term > new Term(1) || hardState.VotedFor != NodeId.None;
+    static bool HasServed(HardState hardState) =>
+        hardState.Term > new Term(1) || hardState.VotedFor != NodeId.None || hardState.Recovering;
 
     /// <exception cref="BootException">The flags name more members than the disk holds.</exception>
     public static void Compare(ServerOptions options, WalContent content, ClusterView state, ILogger logger)

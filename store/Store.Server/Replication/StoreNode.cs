@@ -30,6 +30,7 @@ public sealed class StoreNode : IAsyncDisposable
     readonly SnapshotInbox snapshotInbox;
     readonly ClusterLogLines news;
     readonly AuthLogLines rights;
+    readonly RebuildUpkeep upkeep;
     readonly CancellationTokenSource stopping = new();
     readonly TaskCompletionSource<NodeEnd> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     PeerPort? port;
@@ -65,7 +66,10 @@ public sealed class StoreNode : IAsyncDisposable
         };
         var replicaOptions = NodeOptions.Replica(options, storage.Self);
         var replica = new Replica(replicaOptions, storage.Start, storage.State, new Random());
+        if (storage.IsStateLost)
+            replica.ReportStateLost();
         Loop = new(replica, writer, network, NodeOptions.Loop(options), time, logger);
+        upkeep = new(data, Loop, time, logger);
         server = new(network, logger) { Questions = new(Loop) };
         snapshotOutbox = new(network, Loop, CreateSnapshot, replicaOptions.AwaitedLogBytes / 2, logger);
         snapshotInbox = new(storage.Data.Snapshots, Loop, storage.Self, time, logger);
@@ -226,6 +230,9 @@ public sealed class StoreNode : IAsyncDisposable
         background = Task.WhenAll(
             FailWithAsync(PublishAttributesAsync()),
             FailWithAsync(NewScrubber().RunAsync()),
+            FailWithAsync(
+                Task.Run(() => upkeep.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
+            ),
             FailWithAsync(new ContentChecks(options.Integrity, Loop, time).RunAsync(stopping.Token))
         );
     }
@@ -260,6 +267,7 @@ public sealed class StoreNode : IAsyncDisposable
     void Follow(StateView view)
     {
         flusher.Applied(view);
+        upkeep.Applied(view);
         news.Tell(view.Cluster);
         rights.Tell(view.Auth);
     }

@@ -62,6 +62,8 @@ sealed class MaintenanceService(
             (response.LastLogTerm, response.LastLogIndex) = (raft.LastTerm.Value, raft.LastIndex.Value);
             response.LastWriteMs = new DateTimeOffset(lastWrite()).ToUnixTimeMilliseconds();
         }
+        if (raft.RecoveryText is { } recovery)
+            response.Errors.Add(recovery);
         response.Alarms.AddRange(loop.Alarms);
         response.Errors.AddRange(response.Alarms.Select(TextOf));
         return new(Answer.Of(response));

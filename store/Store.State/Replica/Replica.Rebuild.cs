@@ -293,6 +293,9 @@ public sealed partial class Replica
 
     void RequestState()
     {
+        // The core would ignore the snapshot.
+        if (raft.Recovery == RecoveryPhase.WaitingForQuorum)
+            return;
         // An election may be under way, and every member that is asked sends its whole state.
         if (leader.IsNone && now - lastLedTick < options.RequestTimeoutTicks)
             return;

@@ -86,9 +86,5 @@ public static class BootRule
         index == log.Start.Index ? log.Start.Term : log.Entries[(int)(index.Value - log.Start.Index.Value - 1)].Term;
 
     static StorageException Refused(string what) =>
-        new(
-            ExitCode.DataCorrupt,
-            $"log and state of this member do not fit: {what}; remove the member from its cluster, empty its"
-                + " data directory and add it again, or restore a backup"
-        );
+        new(ExitCode.DataCorrupt, $"the log and the state of this member do not match: {what}");
 }

@@ -50,11 +50,7 @@ static class CheckedText
         var text = Disk.Try(path, "cannot be read", () => File.ReadAllText(path));
         var end = text.LastIndexOf(CrcName, StringComparison.Ordinal);
         if (end < 0 || text[end..] != $"{CrcName} {Crc(text[..end])}\n")
-            throw new StorageException(
-                ExitCode.DataCorrupt,
-                $"{path}: offset {Math.Max(end, 0)}: the file is damaged (CRC); restore it from a copy, or"
-                    + " replace this member"
-            );
+            throw new StorageException(ExitCode.DataCorrupt, $"{path}: the file is corrupt (CRC mismatch)");
         return Parse(path, text[..end]);
     }
 

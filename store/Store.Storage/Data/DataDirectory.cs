@@ -1,7 +1,7 @@
-using System.Globalization;
 using Microsoft.Win32.SafeHandles;
 using Store.Protocol;
 using Store.Raft;
+using Store.State;
 
 namespace Store.Storage;
 
@@ -28,7 +28,10 @@ public sealed record OpenedStorage(
 ///   member/
 ///     lock                  held (flock) as long as the process lives
 ///     identity              cluster, member, format version; written once, when the member has begun
+///     peers                 a copy of the identity and the other members, see <see cref="PeersFile"/>
 ///     wal/                  the Raft log
+///       quarantine/         a corrupt log, until the member has been rebuilt
+///     quarantine/           a corrupt state/, likewise
 ///     state/                the engine's folders, see <see cref="StateFolders"/>
 /// </code>
 /// A start:
@@ -41,10 +44,20 @@ public sealed record OpenedStorage(
 /// if (boot.Repair is { } repair) storage.Log.Persist([repair]);
 /// </code>
 /// </summary>
-public sealed class DataDirectory : IDisposable
+public sealed partial class DataDirectory : IDisposable
 {
     const ulong Format = 1;
-    static readonly string[] MemberFiles = ["lock", "identity", "identity.tmp", "wal", "state"];
+    static readonly string[] MemberFiles =
+    [
+        "lock",
+        "identity",
+        "identity.tmp",
+        "peers",
+        "peers.tmp",
+        "wal",
+        "state",
+        QuarantineName,
+    ];
 
     readonly SafeFileHandle heldLock;
     readonly List<string> notices = [];
@@ -138,15 +151,6 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Null: no member has begun there.</summary>
-    internal static DataOwner? ReadIdentity(string path)
-    {
-        if (CheckedText.Read(System.IO.Path.Combine(MemberOf(path), "identity")) is not { } lines)
-            return null;
-        lines.RequireFormat(Format);
-        return new(lines.Number("cluster", hexadecimal: true), new(lines.Number("member", hexadecimal: true)));
-    }
-
     static SafeFileHandle TakeLock(string path)
     {
         var file = System.IO.Path.Combine(MemberOf(path), "lock");
@@ -190,14 +194,22 @@ public sealed class DataDirectory : IDisposable
             if (System.IO.Path.GetFileName(entry) is not ("member" or "lost+found" or "debug.sock" or "fixtures"))
                 notices.Add($"{entry}: this does not belong into a data directory");
         }
-        Identity = ReadIdentity(Path);
+        Identity = ReadIdentity(Path, WalFolder);
+        Peers = PeersFile.TryRead(Member);
     }
 
     /// <summary>
     /// Opens log and state, finishes an install that a crash interrupted and removes what nobody needs. Throws when
     /// they belong to somebody else, cannot be trusted, or are not all there.
     /// </summary>
-    public OpenedStorage OpenStorage(DataOwner identity, WalOptions walOptions, RocksOptions rocksOptions)
+    /// <param name="describe">Reads what a state stands for. If given, log and state are checked against each other
+    /// (<see cref="BootRule"/>) before any file of the state is changed.</param>
+    public OpenedStorage OpenStorage(
+        DataOwner identity,
+        WalOptions walOptions,
+        RocksOptions rocksOptions,
+        Func<IKeyValueEngine, SnapshotMetadata>? describe = null
+    )
     {
         RequireSame(identity);
         FileModes.Withdraw(WalFolder);
@@ -216,13 +228,15 @@ public sealed class DataDirectory : IDisposable
             )
                 throw new StorageException(
                     ExitCode.DataCorrupt,
-                    $"{IdentityFile}: the file is missing, although the member has begun; restore it from a"
-                        + " copy, or replace this member"
+                    $"{IdentityFile}: the file is missing, although the member has run before"
                 );
             folders = StateFolders.Open(StateFolder);
             if (folders.FindComplete(content.Start.Index, content.Start.Term) is { } received)
                 folders.Use(received, new(content.Start.Index, content.Start.Term));
+            if (describe is not null && ReadPoint(folders.Current, describe) is var state)
+                BootRule.Decide(content, state.Index, state.Term, state.Config, folders.Installed);
             folders.RemoveUnused();
+            RepairIdentity();
             if (content.Notice is { } notice)
                 notices.Add(notice);
             if (WalFiles.HasEtcd(WalFolder))
@@ -251,6 +265,11 @@ public sealed class DataDirectory : IDisposable
             );
         if (HoldsLog(WalFolder))
             return;
+        if (Peers?.WalDirectory is { } recorded && HoldsLog(recorded))
+            throw new StorageException(
+                ExitCode.InvalidConfiguration,
+                $"{WalFolder}: the log is not here but in {recorded}; start the member with --wal-dir {recorded}"
+            );
         throw HoldsLog(DefaultWalFolder)
             ? new StorageException(
                 ExitCode.InvalidConfiguration,
@@ -259,28 +278,11 @@ public sealed class DataDirectory : IDisposable
             )
             : new StorageException(
                 ExitCode.DataCorrupt,
-                $"{WalFolder}: the log is missing, although the member has begun; give the --wal-dir of its"
-                    + " first start, restore it from a copy, or replace this member"
+                $"{WalFolder}: the log is missing, although the member has run before (check --wal-dir)"
             );
     }
 
     static bool HoldsLog(string folder) => Disk.Exists(folder) && Segment.List(folder).Count > 0;
-
-    /// <summary>The member has begun: what its log promises counts from now on. Called once for a fresh directory, when
-    /// the initial config is in the log.</summary>
-    public void Begin(DataOwner identity)
-    {
-        Invariant.Require(Identity is null);
-        CheckedText.Write(IdentityFile, IdentityLines(identity));
-        Identity = identity;
-    }
-
-    static (string, string)[] IdentityLines(DataOwner identity) =>
-        [
-            ("format", $"{Format}"),
-            ("cluster", identity.ClusterId.ToString("x", CultureInfo.InvariantCulture)),
-            ("member", $"{identity.Member}"),
-        ];
 
     /// <summary>Rewrites the small files that differ on disk from what this process knows. Returns what was wrong with
     /// each. For a member that runs.</summary>
@@ -289,6 +291,7 @@ public sealed class DataDirectory : IDisposable
         string?[] problems =
         [
             CheckedText.Repair(IdentityFile, IdentityLines(Identity!.Value), reader),
+            RepairPeers(reader),
             folders!.RepairPointer(reader),
         ];
         return problems.OfType<string>();

@@ -32,7 +32,7 @@ public sealed record InspectedDirectory(
             throw new StorageException($"{path}: there is no such directory; give the --data-dir of the member");
         DataDirectory.RequireOurs(path);
         var problems = new List<string>();
-        var identity = Try(problems, () => DataDirectory.ReadIdentity(path));
+        var identity = Try(problems, () => DataDirectory.ReadIdentity(path, walFolder));
         walFolder ??= System.IO.Path.Combine(member, "wal");
         var log = Retried(problems, () => ReadLog(walFolder));
         var folders = Try(problems, () => StateFolders.Read(System.IO.Path.Combine(member, "state")));

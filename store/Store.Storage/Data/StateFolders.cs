@@ -51,8 +51,7 @@ sealed class StateFolders
             if (engines.Length > 0)
                 throw new StorageException(
                     ExitCode.DataCorrupt,
-                    $"{CurrentFileOf(folder)}: the file is missing, although there is state beside it; restore"
-                        + " it, or replace this member"
+                    $"{CurrentFileOf(folder)}: the file is missing, although the directory contains a state"
                 );
             var first = Path.Combine(folder, EnginePrefix + "00000001");
             Point(folder, first, null);
@@ -94,22 +93,17 @@ sealed class StateFolders
             return CheckedText.Repair(CurrentFileOf(folder), PointerLines(Current, Installed), reader);
     }
 
-    /// <summary>The received snapshot for this point that is complete but not in use, if any.</summary>
-    internal string? FindComplete(LogIndex index, Term term)
-    {
-        foreach (var engine in Directory.GetDirectories(folder, EnginePrefix + "*").Where(engine => engine != Current))
-        {
-            if (
-                SnapshotManifest.Read(engine) is not { } found
-                || found.Metadata.Index != index
-                || found.Metadata.Term != term
-            )
-                continue;
-            found.RequireWhole(engine);
-            return engine;
-        }
-        return null;
-    }
+    /// <summary>
+    /// The received snapshot at which the log already starts, if a crash came before it was put in use. There is none
+    /// if the state in use comes from that snapshot or a later one: another directory that names the point is then a
+    /// replaced state, which has changed since it was received.
+    /// </summary>
+    internal string? FindComplete(LogIndex index, Term term) =>
+        Installed?.Index >= index
+            ? null
+            : Directory
+                .GetDirectories(folder, EnginePrefix + "*")
+                .FirstOrDefault(engine => engine != Current && SnapshotManifest.IsComplete(engine, index, term));
 
     /// <summary>Removes everything that is not in use. Only before anything is received or sent.</summary>
     internal void RemoveUnused()

@@ -13,6 +13,10 @@ static class Disk
     /// </summary>
     internal const int CallBytesMax = 128 << 10;
 
+    /// <summary>Called before each file operation of the current flow, so that tests can simulate a crash
+    /// there.</summary>
+    internal static readonly AsyncLocal<Action?> BeforeOperation = new();
+
     internal static IEnumerable<ReadOnlyMemory<byte>> CallsFor(ReadOnlyMemory<byte> content)
     {
         for (; content.Length > CallBytesMax; content = content[CallBytesMax..])
@@ -24,6 +28,7 @@ static class Disk
     /// so trying again proves nothing.</summary>
     internal static void DataSync(SafeFileHandle file, string path)
     {
+        BeforeOperation.Value?.Invoke();
         while (LibC.DataSync(file) != 0)
         {
             if (Marshal.GetLastPInvokeError() == LibC.Interrupted)
@@ -35,6 +40,7 @@ static class Disk
     /// <summary>Makes the names in a folder durable: after a create, a rename or a delete.</summary>
     internal static void SyncFolder(string folder)
     {
+        BeforeOperation.Value?.Invoke();
         var descriptor = LibC.Open(folder, LibC.OpenForReading);
         if (descriptor < 0)
             throw Failed(folder, "cannot be opened");
@@ -56,6 +62,7 @@ static class Disk
     /// <summary>Runs an operation on the path, with .NET's exceptions turned into ours.</summary>
     internal static T Try<T>(string path, string what, Func<T> operation)
     {
+        BeforeOperation.Value?.Invoke();
         try
         {
             return operation();
@@ -104,7 +111,7 @@ static class Disk
         return content;
     }
 
-    /// <summary>Renames within one folder, durably, over what is there.</summary>
+    /// <summary>Renames within one file system, over what is there, and makes the new name durable.</summary>
     internal static void Rename(string from, string to)
     {
         Try(to, "cannot be put in place", () => File.Move(from, to, overwrite: true));

@@ -37,18 +37,22 @@ sealed record SnapshotManifest(SnapshotMetadata Metadata, IReadOnlyList<Snapshot
         return new(ReadMetadata(lines), parts);
     }
 
-    /// <summary>Checks that the parts are all there in their full size; RocksDB checks what is in them.</summary>
-    internal void RequireWhole(string folder)
+    /// <summary>Whether the directory holds every file of the snapshot for this point, at its full size. False for what
+    /// an interrupted deletion or corruption has left.</summary>
+    internal static bool IsComplete(string folder, LogIndex index, Term term)
     {
-        foreach (var part in Parts)
+        try
         {
-            var file = new FileInfo(Path.Combine(folder, part.Name));
-            if (!file.Exists || file.Length != part.SizeBytes)
-                throw new StorageException(
-                    ExitCode.DataCorrupt,
-                    $"{file.FullName}: the received snapshot is not whole any more; remove this member from"
-                        + " its cluster, empty its data directory and add it again"
+            return Read(folder) is { } manifest
+                && (manifest.Metadata.Index, manifest.Metadata.Term) == (index, term)
+                && manifest.Parts.All(part =>
+                    new FileInfo(Path.Combine(folder, part.Name)) is { Exists: true } file
+                    && file.Length == part.SizeBytes
                 );
+        }
+        catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
+        {
+            return false;
         }
     }
 

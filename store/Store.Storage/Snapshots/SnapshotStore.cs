@@ -30,7 +30,7 @@ public sealed class ReceivedSnapshot : IDisposable
 /// <summary>Snapshots of the whole state between members. Safe for several at a time.</summary>
 public sealed class SnapshotStore
 {
-    static readonly RocksOptions ForALook = new() { MemtableBytes = 1 << 20, BlockCacheBytes = 1 << 20 };
+    internal static readonly RocksOptions ForALook = new() { MemtableBytes = 1 << 20, BlockCacheBytes = 1 << 20 };
 
     readonly StateFolders folders;
 

@@ -14,7 +14,7 @@ public readonly record struct WalIdentity(ulong ClusterId, ulong MemberId);
 /// <summary>
 /// The first sector of a segment.
 /// <code>
-///   0 magic "STOREWAL"   8 format version u32   12 CRC-32C of the rest u32   16 number u64   24 salt u64
+///   0 magic "STOREWAL"   8 format version u32   12 CRC-32C of version and rest u32   16 number u64   24 salt u64
 ///  32 size of the file u64   40 sequence of the first record u64   48 cluster id u64   56 member id u64
 /// </code>
 /// </summary>
@@ -47,7 +47,7 @@ readonly record struct SegmentHeader(
         BinaryPrimitives.WriteUInt64LittleEndian(sector[40..], FirstSequence);
         BinaryPrimitives.WriteUInt64LittleEndian(sector[48..], Identity.ClusterId);
         BinaryPrimitives.WriteUInt64LittleEndian(sector[56..], Identity.MemberId);
-        BinaryPrimitives.WriteUInt32LittleEndian(sector[12..], Crc32C.Compute(sector[16..]));
+        BinaryPrimitives.WriteUInt32LittleEndian(sector[12..], Crc32C.Compute(FormatVersion, sector[16..]));
     }
 
     internal static SegmentHeader Read(ReadOnlySpan<byte> sector, string path)
@@ -55,7 +55,8 @@ readonly record struct SegmentHeader(
         if (sector.Length < Frame.Sector || !sector[..8].SequenceEqual(Magic))
             throw WalDamage.At(path, 0, "this is not a segment of the write-ahead log, or its header is damaged");
         var version = BinaryPrimitives.ReadUInt32LittleEndian(sector[8..]);
-        var intact = BinaryPrimitives.ReadUInt32LittleEndian(sector[12..]) == Crc32C.Compute(sector[16..Frame.Sector]);
+        var intact =
+            BinaryPrimitives.ReadUInt32LittleEndian(sector[12..]) == Crc32C.Compute(version, sector[16..Frame.Sector]);
         if (version != FormatVersion && intact)
         {
             throw new StorageException(
@@ -83,11 +84,7 @@ readonly record struct SegmentHeader(
 static class WalDamage
 {
     internal static StorageException At(string path, long offset, string what) =>
-        new(
-            ExitCode.DataCorrupt,
-            $"{path}: offset {offset}: {what}; this member's log cannot be trusted: remove the member from its"
-                + " cluster, empty its data directory and add it again, or restore a backup"
-        );
+        new(ExitCode.DataCorrupt, $"{path}: offset {offset}: {what}");
 }
 
 /// <summary>

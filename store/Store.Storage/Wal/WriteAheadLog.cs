@@ -56,6 +56,8 @@ public sealed class WriteAheadLog : IDisposable
     /// <summary>A larger write is split, which bounds memory; each piece is synced by itself.</summary>
     const int FrameBytesMax = 8 << 20;
 
+    static readonly LogPosition Empty = new(default, LogIndex.Zero, Term.Zero, MembershipConfig.Empty);
+
     readonly string folder;
     readonly WalOptions options;
     readonly SegmentPreparer preparer;
@@ -70,13 +72,13 @@ public sealed class WriteAheadLog : IDisposable
     LogIndex? keptUpTo;
     StorageException? failure;
 
-    WriteAheadLog(string folder, WalOptions options, SegmentPreparer preparer)
+    WriteAheadLog(string folder, WalOptions options, SegmentPreparer preparer, LogPosition start)
     {
         this.folder = folder;
         this.options = options;
         this.preparer = preparer;
         nextSequence = 1;
-        durable = written = new(default, LogIndex.Zero, Term.Zero, MembershipConfig.Empty);
+        durable = written = start;
         active = StartSegment(1, 0);
     }
 
@@ -106,7 +108,10 @@ public sealed class WriteAheadLog : IDisposable
 
     /// <summary>Opens or creates the log in the folder. Throws <see cref="StorageException"/> that names file and
     /// offset when it cannot be trusted.</summary>
-    public static (WriteAheadLog Log, WalContent Content) Open(string folder, WalOptions options)
+    public static (WriteAheadLog Log, WalContent Content) Open(string folder, WalOptions options) =>
+        Open(folder, options, Empty);
+
+    static (WriteAheadLog Log, WalContent Content) Open(string folder, WalOptions options, LogPosition initial)
     {
         Disk.CreateFolder(folder);
         var recovery = WalRecovery.Read(folder, options.Identity);
@@ -115,7 +120,7 @@ public sealed class WriteAheadLog : IDisposable
         {
             Disk.Try(ahead.DraftPath, "cannot be removed", () => File.Delete(ahead.DraftPath));
             var log = recovery is null
-                ? new WriteAheadLog(folder, options, ahead)
+                ? new WriteAheadLog(folder, options, ahead, initial)
                 : new WriteAheadLog(folder, options, ahead, recovery);
             var start = new SnapshotMetadata(LogIndex.Zero, Term.Zero, MembershipConfig.Empty);
             return (log, recovery?.Content ?? new(default, start, [], null));
@@ -126,6 +131,11 @@ public sealed class WriteAheadLog : IDisposable
             throw;
         }
     }
+
+    /// <summary>Creates an empty log that continues after the point, in a directory without segments. A crash leaves
+    /// no log, or this one with its hard state.</summary>
+    internal static void Create(string folder, WalOptions options, SnapshotMetadata start, HardState hardState) =>
+        Open(folder, options, new(hardState, start.Index, start.Term, start.Config)).Log.Dispose();
 
     /// <summary>
     /// When something was last written to the log in the folder, as the file system tells it (UTC): a copy of the files

@@ -197,12 +197,8 @@ public sealed class ListeningTests : IDisposable
             null,
             Token
         );
-        Assert.Equal(11, code);
-        Assert.Contains(
-            "the log is missing, although the member has begun; give the --wal-dir of its first start",
-            error,
-            StringComparison.Ordinal
-        );
+        Assert.Equal(2, code);
+        Assert.Contains($"start the member with --wal-dir {wal}", error, StringComparison.Ordinal);
     }
 
     public void Dispose() => Directory.Delete(folder, recursive: true);

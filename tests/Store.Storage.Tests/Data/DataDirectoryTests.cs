@@ -7,7 +7,7 @@ using static Store.Storage.Tests.WalTesting;
 
 namespace Store.Storage.Tests;
 
-public sealed class DataDirectoryTests : IDisposable
+public sealed partial class DataDirectoryTests : IDisposable
 {
     static readonly DataOwner One = new(0xc1, new(0xa1));
     static readonly MembershipConfig Config = MembershipConfig.Of(new NodeId(0xa1), new NodeId(0xa2));
@@ -29,7 +29,7 @@ public sealed class DataDirectoryTests : IDisposable
             Data = DataDirectory.Open(path);
             try
             {
-                Storage = Data.OpenStorage(identity, Small, new());
+                Storage = Data.OpenStorage(identity, Small, new(), Describe);
             }
             catch
             {
@@ -166,11 +166,10 @@ public sealed class DataDirectoryTests : IDisposable
         Assert.Contains("notes.txt: this does not belong", Refusal(() => Start()), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("member/identity")]
-    [InlineData("member/state/current")]
-    public void A_flipped_bit_in_a_small_file_is_refused(string file)
+    [Fact]
+    public void A_flipped_bit_in_the_pointer_to_the_state_is_refused()
     {
+        const string file = "member/state/current";
         Start().Dispose();
         var original = File.ReadAllBytes(folder[$"m/{file}"]);
         for (var at = 0; at < original.Length; at++)

@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using Store.Raft;
+using Store.State;
 using Xunit;
 using static Store.Storage.Tests.WalTesting;
 
@@ -205,7 +207,21 @@ public sealed class WalDamageTests : IDisposable
     [Fact]
     public void An_unknown_format_version_is_refused_by_name()
     {
-        var refusal = Reopen(With(bytes => bytes[8] = 2)).Refusal;
+        Assert.Contains(
+            "header of the segment is damaged",
+            Reopen(With(bytes => bytes[8] = 3)).Refusal!,
+            StringComparison.Ordinal
+        );
+        var refusal = Reopen(
+            With(bytes =>
+            {
+                bytes[8] = 2;
+                BinaryPrimitives.WriteUInt32LittleEndian(
+                    bytes.AsSpan(12),
+                    Crc32C.Compute(2, bytes.AsSpan(16..Frame.Sector))
+                );
+            })
+        ).Refusal;
         Assert.Contains("format version 2, this program knows only 1", refusal!, StringComparison.Ordinal);
     }
 }

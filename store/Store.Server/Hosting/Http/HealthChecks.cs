@@ -29,7 +29,9 @@ sealed class HealthChecks
         live = [serializable];
         ready =
         [
-            new("data_corruption", _ => ValueTask.FromResult(loop.IsCorrupt ? "alarm activated: CORRUPT" : null)),
+            new("data_corruption", _ =>
+                ValueTask.FromResult(loop.IsCorrupt ? "alarm activated: CORRUPT" : loop.Status.RecoveryText)
+            ),
             serializable,
             new("linearizable_read", LinearizableProblemAsync),
             new("non_learner", _ =>
@@ -62,6 +64,7 @@ sealed class HealthChecks
         var excluded = http.Request.Query["exclude"];
         var serializable = http.Request.Query["serializable"] == "true";
         var problem = AlarmProblem(excluded)
+            ?? (serializable ? null : loop.Status.RecoveryText)
             ?? LeaderProblem(serializable)
             ?? await RangeProblemAsync(serializable, http.RequestAborted);
         if (problem is null)

@@ -22,6 +22,11 @@ static class ReplicaMetrics
         Gauge("etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise.", () =>
             loop.IsLearner ? 1 : 0
         );
+        Gauge(
+            "storecluster_log_recovery_phase",
+            "Recovery from lost log entries: 0 if none, 1 while waiting for a quorum, 2 while catching up.",
+            () => (long)loop.Status.Recovery
+        );
         Gauge("etcd_server_proposals_committed_total", "The total number of consensus proposals committed.", () =>
             (long)loop.Status.Commit.Value
         );

@@ -1,0 +1,170 @@
+using System.Globalization;
+using Grpc.Core;
+using LocalCluster;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+
+namespace EndToEnd.Tests;
+
+/// <summary>
+/// Three members under load. One member at a time has a random bit flipped in a random file, while it runs or while it
+/// is down, mixed with restarts and replacements. BIT_FLIPS sets the number of flips (8), BIT_FLIP_SEED the seed.
+/// </summary>
+public sealed class BitFlipTests(ITestOutputHelper output)
+{
+    static readonly int Flips = Setting("BIT_FLIPS", 8);
+    static readonly int Seed = Setting("BIT_FLIP_SEED", Environment.TickCount);
+
+    readonly Random random = new(Seed);
+
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Flipped_bits_lose_no_write_and_every_member_heals()
+    {
+        output.WriteLine($"BIT_FLIP_SEED={Seed}");
+        await using var cluster = await LoopbackCluster.StartAsync(
+            Product.Store,
+            3,
+            Token,
+            null,
+            "--heartbeat-interval=50",
+            "--election-timeout=500",
+            "--snapshot-catchup-entries=50",
+            "--scrub-interval=500ms",
+            "--scrub-bytes-per-second=256MiB",
+            // The check would delay each replacement by five seconds.
+            "--strict-reconfig-check=false"
+        );
+        await using var load = new CheckedLoad(cluster, Seed);
+        try
+        {
+            await load.ProgressAsync(20, Token);
+            for (var flip = 1; flip <= Flips; flip++)
+            {
+                await CorruptAsync(cluster[random.Next(3)], load);
+                if (flip % 4 == 0)
+                    await DisturbAsync(cluster, load, replace: flip % 8 == 0);
+            }
+            await load.VerifyAsync(Token);
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            Assert.Fail($"BIT_FLIP_SEED={Seed}: {e}\n{cluster.Logs()}");
+        }
+        var rebuilds = cluster.Members.Sum(member => member.Log().Split("quarantined corrupt data").Length - 1);
+        output.WriteLine($"{Flips} flips, {rebuilds} rebuilds at startup, {load.Acknowledged} acknowledged writes");
+    }
+
+    /// <summary>Returns when the member has been verified, so that only one member is corrupt at a time. A flip in the
+    /// log of a running member shows at its next start at the latest.</summary>
+    async Task CorruptAsync(MemberProcess victim, CheckedLoad load)
+    {
+        if (random.Next(2) == 0)
+        {
+            Flip(victim);
+            await load.ProgressAsync(random.Next(1, 60), Token);
+            if (random.Next(2) == 0)
+                await load.VerifyAsync(victim, revision: 0, Token);
+            await StopAsync(victim);
+        }
+        else
+        {
+            await StopAsync(victim);
+            Flip(victim);
+        }
+        victim.Start();
+        if (random.Next(4) == 0)
+        {
+            // The crash may interrupt the rebuild.
+            await Task.Delay(random.Next(50, 400), Token);
+            victim.Kill();
+            victim.Start();
+        }
+        await load.VerifyAsync(victim, revision: 0, Token);
+        await load.ProgressAsync(5, Token);
+    }
+
+    /// <summary>Chooses the kind of file first, so that tables do not crowd out the small files.</summary>
+    void Flip(MemberProcess victim)
+    {
+        while (true)
+        {
+            try
+            {
+                var kinds = new DirectoryInfo(Path.Combine(victim.DataDirectory, "member"))
+                    .GetFiles("*", SearchOption.AllDirectories)
+                    .Where(file => file.Length > 0)
+                    .OrderBy(file => file.FullName, StringComparer.Ordinal)
+                    .GroupBy(file => file.Extension is "" ? file.Name.Split('-')[0] : file.Extension)
+                    // The files that hold the data get more of the flips.
+                    .SelectMany(kind => Enumerable.Repeat(kind.ToArray(), kind.Key is ".wal" or ".sst" ? 4 : 1))
+                    .ToArray();
+                var path = random.GetItems(random.GetItems(kinds, 1)[0], 1)[0].FullName;
+                var (offset, bit) = (random.NextInt64(FileFaults.UsedBytes(path)), random.Next(8));
+                FileFaults.Flip(path, offset, bit);
+                output.WriteLine($"{(victim.IsRunning ? "running" : "stopped")}: {path}, byte {offset}, bit {bit}");
+                return;
+            }
+            catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+            {
+                // The member has deleted the file in the meantime.
+            }
+        }
+    }
+
+    async Task DisturbAsync(LoopbackCluster cluster, CheckedLoad load, bool replace)
+    {
+        var member = cluster[random.Next(3)];
+        var id = (await member.StatusAsync(Token)).Header.MemberId;
+        await StopAsync(member);
+        await load.ProgressAsync(5, Token);
+        if (replace)
+            await ReplaceAsync(cluster, member, id);
+        member.Start("--initial-cluster-state=existing");
+        await load.VerifyAsync(member, revision: 0, Token);
+    }
+
+    async Task ReplaceAsync(LoopbackCluster cluster, MemberProcess member, ulong id)
+    {
+        output.WriteLine($"replacing {member.Name}");
+        Directory.Delete(member.DataDirectory, recursive: true);
+        foreach (var other in cluster.Members.Where(other => other != member))
+        {
+            // Both others must list the new member before it starts. A change that fails may still have been applied.
+            var client = new Cluster.ClusterClient(other.Channel);
+            for (var attempt = 0; ; attempt++)
+            {
+                try
+                {
+                    var listed = await client.MemberListAsync(new() { Linearizable = true }, cancellationToken: Token);
+                    var current = listed.Members.FirstOrDefault(m => m.PeerURLs.Contains(member.PeerUrl));
+                    if (current is null)
+                        await client.MemberAddAsync(new() { PeerURLs = { member.PeerUrl } }, cancellationToken: Token);
+                    else if (current.ID == id)
+                        await client.MemberRemoveAsync(new() { ID = id }, cancellationToken: Token);
+                    else
+                        break;
+                }
+                catch (RpcException) when (attempt < 100)
+                {
+                    await Task.Delay(100, Token);
+                }
+            }
+        }
+    }
+
+    async Task StopAsync(MemberProcess member)
+    {
+        Assert.True(member.IsRunning, $"{member.Name} has exited.");
+        if (random.Next(2) == 0)
+            member.Kill();
+        else
+            await member.StopAsync(TimeSpan.FromMinutes(1));
+    }
+
+    static int Setting(string name, int otherwise) =>
+        int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out var value)
+            ? value
+            : otherwise;
+}

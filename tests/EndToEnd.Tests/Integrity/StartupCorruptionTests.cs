@@ -1,0 +1,157 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using Google.Protobuf;
+using LocalCluster;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+
+namespace EndToEnd.Tests;
+
+/// <summary>A member that finds its files corrupt or missing when it starts.</summary>
+public sealed class StartupCorruptionTests
+{
+    static readonly string[] Fast = ["--heartbeat-interval=50", "--election-timeout=500"];
+
+    /// <summary>Each one gets the directory "member". The first restarts the log, so that the later ones cannot
+    /// rebuild the state from it.</summary>
+    static readonly (string Name, Action<string> Corrupt)[] Faults =
+    [
+        ("last log record", member => FileFaults.Flip(Segment(member), FileFaults.UsedBytes(Segment(member)) - 1)),
+        ("table", member => FileFaults.Flip(Files(member, "*.sst")[^1], 10)),
+        ("pointer to the state", member => FileFaults.Flip(Path.Combine(member, "state", "current"), 10)),
+        ("end of the log", member => FileFaults.Zero(Segment(member), 1024, FileFaults.UsedBytes(Segment(member)))),
+        ("everything but the peers file", LoseAllButPeers),
+    ];
+
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_member_rebuilds_itself_under_its_own_id()
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, Fast);
+        await using var load = new CheckedLoad(cluster, seed: 1);
+        var victim = await cluster.LeaderAsync(Token);
+        var id = (await victim.StatusAsync(Token)).Header.MemberId;
+        foreach (var (name, corrupt) in Faults)
+        {
+            await load.ProgressAsync(10, Token);
+            await victim.StopAsync();
+            corrupt(MemberDirectory(victim));
+            var logged = victim.Log().Length;
+            victim.Start();
+            await LoggedAsync(victim, "rebuilt this member", logged, name);
+            Assert.Empty(Directory.GetDirectories(victim.DataDirectory, "quarantine", SearchOption.AllDirectories));
+        }
+        await load.VerifyAsync(Token);
+        Assert.Equal(id, (await victim.StatusAsync(Token)).Header.MemberId);
+    }
+
+    [Fact]
+    public async Task A_member_that_lost_its_log_does_not_vote_until_the_holder_of_its_writes_is_back()
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, Fast);
+        var (holder, victim, behind) = (cluster[0], cluster[1], cluster[2]);
+        await behind.StopAsync();
+        await holder.WaitUntilReadyAsync(Token);
+        var key = ByteString.CopyFromUtf8("acknowledged");
+        await new KV.KVClient(holder.Channel).PutAsync(new() { Key = key }, cancellationToken: Token);
+        holder.Kill();
+        victim.Kill();
+        FileFaults.Flip(Segment(MemberDirectory(victim)), 1100);
+
+        // Without a healthy member, nothing is changed.
+        var before = Contents(victim);
+        victim.Start();
+        await LoggedAsync(victim, "looking for a healthy member");
+        victim.Kill();
+        Assert.Equal(before, Contents(victim));
+
+        // The recovery survives a crash.
+        var monitoring = $"http://127.0.0.1:{Ports.Take()}";
+        behind.Start();
+        for (var start = 0; start < 2; start++)
+        {
+            victim.Kill();
+            var logged = victim.Log().Length;
+            victim.Start($"--listen-metrics-urls={monitoring}");
+            await LoggedAsync(victim, "waiting for a quorum of intact members", logged);
+        }
+        await LoggedAsync(
+            behind,
+            "is starting a new election",
+            behind.Log().LastIndexOf("starting an etcd server", StringComparison.Ordinal)
+        );
+        using var http = new HttpClient();
+        using var health = await http.GetAsync(new Uri($"{monitoring}/health"), Token);
+        Assert.Contains(
+            "has lost log entries",
+            await health.Content.ReadAsStringAsync(Token),
+            StringComparison.Ordinal
+        );
+        var metrics = await http.GetStringAsync(new Uri($"{monitoring}/metrics"), Token);
+        Assert.Contains("log_recovery_phase 1\n", metrics, StringComparison.Ordinal);
+        Assert.True(Directory.Exists(Path.Combine(MemberDirectory(victim), "wal", "quarantine")));
+        // Two election timeouts, in which a vote would have elected the member that lacks the write.
+        await Task.Delay(TimeSpan.FromSeconds(1), Token);
+
+        holder.Start();
+        await cluster.WaitUntilReadyAsync(Token);
+        foreach (var member in cluster.Members)
+        {
+            var range = await new KV.KVClient(member.Channel).RangeAsync(new() { Key = key }, cancellationToken: Token);
+            Assert.Single(range.Kvs);
+        }
+    }
+
+    [Fact]
+    public async Task A_sole_member_exits_and_names_the_salvage_command()
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
+        var member = cluster[0];
+        await member.StopAsync();
+        FileFaults.Flip(Segment(MemberDirectory(member)), 1100);
+        var before = Contents(member);
+        member.Start();
+        await member.WaitForExitAsync(TimeSpan.FromSeconds(50));
+        Assert.Equal(11, member.ExitCode);
+        Assert.Contains(
+            $"store salvage --data-dir {member.DataDirectory} --output-dir",
+            member.Log(),
+            StringComparison.Ordinal
+        );
+        Assert.Equal(before, Contents(member));
+    }
+
+    static void LoseAllButPeers(string member)
+    {
+        Directory.Delete(Path.Combine(member, "wal"), recursive: true);
+        File.Delete(Path.Combine(member, "identity"));
+        FileFaults.Flip(Files(member, "MANIFEST-*")[^1], 20);
+    }
+
+    static string MemberDirectory(MemberProcess member) => Path.Combine(member.DataDirectory, "member");
+
+    static string Segment(string member) => Files(member, "*.wal")[^1];
+
+    static string[] Files(string directory, string pattern) =>
+        [.. Directory.GetFiles(directory, pattern, SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
+
+    static List<(string, string)> Contents(MemberProcess member) =>
+        [
+            .. Files(MemberDirectory(member), "*")
+                .Select(path => (path, Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path))))),
+        ];
+
+    static async Task LoggedAsync(MemberProcess member, string text, int from = 0, string fault = "")
+    {
+        var started = Stopwatch.GetTimestamp();
+        while (member.Log().IndexOf(text, from, StringComparison.Ordinal) < 0)
+        {
+            Assert.True(
+                member.IsRunning && Stopwatch.GetElapsedTime(started) < TimeSpan.FromMinutes(1),
+                $"{fault}: {member.Name} has not logged \"{text}\":\n{member.LogTail()}"
+            );
+            await Task.Delay(20, Token);
+        }
+    }
+}
