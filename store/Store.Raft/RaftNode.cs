@@ -194,6 +194,14 @@ public sealed partial class RaftNode
     /// <summary>The bytes of the log from its start up to the index.</summary>
     public long LogBytesUpTo(LogIndex index) => Log.BytesBetween(Log.StartIndex, index);
 
+    /// <summary>Bytes of memory that the log's entries after the index keep alive.</summary>
+    public long LogMemoryAfter(LogIndex index) => Log.MemoryAfter(index);
+
+    /// <summary>Up to where the log has to be forgotten to fit into so many bytes of memory, as far as it is applied
+    /// and on disk.</summary>
+    public LogIndex LogStartWithin(long memoryMax) =>
+        LogIndex.Min(Log.StartWithin(memoryMax), LogIndex.Min(AppliedIndex, Disk.Stable));
+
     /// <summary>Forgets entries up to and including the index in memory; never beyond applied.</summary>
     public void CompactLog(LogIndex upTo)
     {

@@ -80,6 +80,9 @@ public enum StoreError
     /// <summary>No error of etcd's: it would end for lack of memory.</summary>
     AnswerTooLarge,
 
+    /// <summary>Not an etcd error: keys, leases, users and roles fill their share of the memory budget.</summary>
+    StateMemoryFull,
+
     /// <summary>Nor is this.</summary>
     TooManyDeletions,
 

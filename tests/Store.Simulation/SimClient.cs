@@ -97,6 +97,22 @@ sealed class SimClient(World world, int number)
     }
 
     Command NextCommand() =>
+        MemoryCheck.IsTight(world.Options) && world.Random.Next(3) == 0 ? LargePut() : OrdinaryCommand();
+
+    /// <summary>Every other one names a lease that does not exist: it fills the log and leaves the state as it
+    /// is.</summary>
+    Command LargePut() =>
+        new()
+        {
+            Put = new()
+            {
+                Key = Key(),
+                Value = Value(paddingMax: MemoryCheck.ValueBytesMax),
+                Lease = world.Random.Next(2) * -1,
+            },
+        };
+
+    Command OrdinaryCommand() =>
         world.Random.Next(20) switch
         {
             < 8 => new()
@@ -162,5 +178,6 @@ sealed class SimClient(World world, int number)
 
     ByteString Key() => ByteString.CopyFromUtf8(Keys[world.Random.Next(Keys.Length)]);
 
-    ByteString Value() => ByteString.CopyFromUtf8($"{number}-{asked}-{new string('x', world.Random.Next(40))}");
+    ByteString Value(int paddingMax = 40) =>
+        ByteString.CopyFromUtf8($"{number}-{asked}-{new string('x', world.Random.Next(paddingMax))}");
 }

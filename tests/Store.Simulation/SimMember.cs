@@ -56,7 +56,12 @@ sealed class SimMember(World world, NodeId id)
             issued[entry.Index] = entry;
         checkedApplied = start.Applied;
         Hub = new(state.View.Revision);
-        replica = new(world.ReplicaOptions(id), start, state, new Random(world.Random.Next()));
+        replica = new(
+            MemoryCheck.Limit(world.ReplicaOptions(id), world.Options),
+            start,
+            state,
+            new Random(world.Random.Next())
+        );
         Later(world.Random.Next(TickMicroseconds), Tick);
         Later(world.Random.Next(1_000_000), Flush);
         Pump();
@@ -184,6 +189,13 @@ sealed class SimMember(World world, NodeId id)
         Later(world.Random.Next(200_000, 3_000_000), Flush);
     }
 
+    void FlushAsRequested()
+    {
+        MemoryCheck.CheckCount(Replica, issued.Values);
+        FlushEngine();
+        Replica.EngineFlushed(Replica.State.Applied);
+    }
+
     void CompactSome(int rows)
     {
         if (installing)
@@ -230,6 +242,8 @@ sealed class SimMember(World world, NodeId id)
             SendSnapshot(to);
         if (effects.CutLog is { } upTo)
             Disk.Cut(upTo);
+        if (effects.FlushEngine)
+            Later(world.DiskDelay(), () => Do(FlushAsRequested));
         if (effects.Published is { } view)
             Publish(view);
         foreach (var reply in effects.Replies)
@@ -343,6 +357,8 @@ sealed class SimMember(World world, NodeId id)
     void CheckProgress()
     {
         var status = Replica.Status;
+        if (MemoryCheck.IsTight(world.Options))
+            MemoryCheck.Check(Replica);
         if (world.Leaders.SawNew(status))
         {
             world.Nemesis.Elected(id);

@@ -138,4 +138,7 @@ public enum Bug
 
     /// <summary>While a snapshot is installed, the old state is closed before the new one is open.</summary>
     CloseBeforeInstalled,
+
+    /// <summary>The log in memory is cut only when the engine happens to be flushed, however large it grows.</summary>
+    UnboundedLog,
 }

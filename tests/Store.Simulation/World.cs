@@ -180,7 +180,10 @@ public sealed class World
         };
 
     /// <summary>In every third story so little that members are given up in the middle.</summary>
-    internal long AwaitedLogBytes => Options.Seed % 3 == 0 ? 12_000 : 10_000_000;
+    internal long AwaitedLogBytes =>
+        MemoryCheck.IsTight(Options) ? 4_000
+        : Options.Seed % 3 == 0 ? 12_000
+        : 10_000_000;
 
     internal long DiskDelay() =>
         Options.Faults.HasFlag(Fault.SlowDisk) && !calm && Random.Next(50) == 0

@@ -11,11 +11,12 @@ sealed class RaftLog
 
     Entry[] entries = new Entry[CapacityMin];
 
-    /// <summary>For each slot the bytes of all entries up to and including it, counted from the node's start.</summary>
-    long[] bytesThrough = new long[CapacityMin];
+    /// <summary>For each slot the sums over all entries up to and including it, since the node's start.</summary>
+    Sums[] sums = new Sums[CapacityMin];
+    readonly EntryFootprint footprint = new();
     int head;
     int count;
-    long bytesThroughStart;
+    Sums sumsAtStart;
     Entry[] lastSlice = [];
 
     public RaftLog(SnapshotMetadata start, IReadOnlyList<Entry> entries)
@@ -58,6 +59,25 @@ sealed class RaftLog
     public long BytesBetween(LogIndex after, LogIndex through) =>
         through > after ? BytesThrough(through) - BytesThrough(after) : 0;
 
+    /// <summary>Bytes of memory that the entries after the index keep alive.</summary>
+    public long MemoryAfter(LogIndex after) =>
+        after < LastIndex ? SumsThrough(LastIndex).Memory - SumsThrough(after).Memory : 0;
+
+    /// <summary>The lowest index whose <see cref="MemoryAfter"/> is within the limit.</summary>
+    public LogIndex StartWithin(long memoryMax)
+    {
+        var (low, high) = (StartIndex.Value, MemoryAfter(StartIndex) <= memoryMax ? StartIndex.Value : LastIndex.Value);
+        while (low < high)
+        {
+            var middle = low + ((high - low) / 2);
+            if (MemoryAfter(new(middle)) <= memoryMax)
+                high = middle;
+            else
+                low = middle + 1;
+        }
+        return new(low);
+    }
+
     /// <summary>The lowest index behind which, up to and including <paramref name="through"/>, there are no more than
     /// so many entries and bytes, but one at least.</summary>
     public LogIndex StartOfLast(LogIndex through, ulong entriesMax, long bytesMax)
@@ -85,10 +105,10 @@ sealed class RaftLog
         Invariant.Require(entry.Index == LastIndex.Next && entry.Term >= LastTerm);
         if (count == entries.Length)
             Resize(entries.Length * 2);
-        var through = BytesThrough(LastIndex) + entry.SizeBytes;
+        var before = SumsThrough(LastIndex);
         var slot = Slot(count++);
         entries[slot] = entry;
-        bytesThrough[slot] = through;
+        sums[slot] = new(before.Bytes + entry.SizeBytes, before.Memory + footprint.Add(entry));
     }
 
     public void Append(IReadOnlyList<Entry> entries, int offset)
@@ -112,13 +132,13 @@ sealed class RaftLog
         if (upTo <= StartIndex)
             return;
         var term = this[upTo].Term;
-        var bytes = BytesThrough(upTo);
+        var forgottenSums = SumsThrough(upTo);
         var forgotten = (int)(upTo.Value - StartIndex.Value);
         for (var i = 0; i < forgotten; i++)
             entries[Slot(i)] = null!;
         head = Slot(forgotten);
         count -= forgotten;
-        (StartIndex, StartTerm, bytesThroughStart) = (upTo, term, bytes);
+        (StartIndex, StartTerm, sumsAtStart) = (upTo, term, forgottenSums);
         lastSlice = [];
         if (entries.Length > CapacityMin && count < entries.Length / 4)
             Resize(entries.Length / 2);
@@ -210,7 +230,9 @@ sealed class RaftLog
         return new(low);
     }
 
-    long BytesThrough(LogIndex index) => index <= StartIndex ? bytesThroughStart : bytesThrough[SlotOf(index)];
+    long BytesThrough(LogIndex index) => SumsThrough(index).Bytes;
+
+    Sums SumsThrough(LogIndex index) => index <= StartIndex ? sumsAtStart : sums[SlotOf(index)];
 
     int SlotOf(LogIndex index) => Slot((int)(index.Value - StartIndex.Value) - 1);
 
@@ -219,9 +241,13 @@ sealed class RaftLog
     void Resize(int capacity)
     {
         var entries = new Entry[capacity];
-        var bytes = new long[capacity];
+        var sums = new Sums[capacity];
         for (var i = 0; i < count; i++)
-            (entries[i], bytes[i]) = (this.entries[Slot(i)], bytesThrough[Slot(i)]);
-        (this.entries, bytesThrough, head) = (entries, bytes, 0);
+            (entries[i], sums[i]) = (this.entries[Slot(i)], this.sums[Slot(i)]);
+        (this.entries, this.sums, head) = (entries, sums, 0);
     }
+
+    /// <param name="Bytes">Sum of <see cref="Entry.SizeBytes"/>.</param>
+    /// <param name="Memory">Sum of what <see cref="EntryFootprint"/> counts.</param>
+    readonly record struct Sums(long Bytes, long Memory);
 }

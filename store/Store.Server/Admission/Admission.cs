@@ -9,16 +9,22 @@ sealed class Admission(FairLimits limits, TimeProvider time)
 
     const int LineMax = 4096;
 
+    /// <summary>A request costs one more for each so many bytes of its message.</summary>
+    public const int RequestUnitBytes = 16 << 10;
+
     /// <summary>Two clients ask at the same time if both have asked within so long.</summary>
     static readonly TimeSpan Lately = TimeSpan.FromMilliseconds(200);
 
     /// <summary>For the requests that are worked on. What stands in front of a newcomer takes a few milliseconds at
     /// most.</summary>
-    public static Admission OfRequests(SharingOptions options, TimeProvider time) =>
-        new(
-            new(options.RequestsAlone, options.RequestsBesideOthers, 4L * options.RequestsAlone, Ticks(Lately, time)),
-            time
-        );
+    /// <param name="bytesMax">Of the messages of all requests that are processed.</param>
+    public static Admission OfRequests(SharingOptions options, long bytesMax, TimeProvider time)
+    {
+        var total = Math.Min(4L * options.RequestsAlone, bytesMax / RequestUnitBytes);
+        var alone = Math.Min(options.RequestsAlone, total / 2);
+        var besideOthers = Math.Min(options.RequestsBesideOthers, total / 2);
+        return new(new(alone, besideOthers, total, Ticks(Lately, time)) { Guaranteed = 1 }, time);
+    }
 
     /// <summary>For the memory of answers: one client may hold all of the budget, but never so that nothing is left for
     /// others.</summary>
@@ -28,7 +34,7 @@ sealed class Admission(FairLimits limits, TimeProvider time)
     /// <summary>For large messages of streams: one that is not read holds up no other while its client has
     /// room.</summary>
     public static Admission OfMessages(long budgetBytes, TimeProvider time) =>
-        new(new(budgetBytes, budgetBytes, budgetBytes + budgetBytes / 2, 0), time);
+        new(new(budgetBytes, budgetBytes, 2 * budgetBytes, 0), time);
 
     /// <summary>For snapshots. A backup agent takes one every few seconds, also while somebody else of its name takes
     /// hours for another.</summary>

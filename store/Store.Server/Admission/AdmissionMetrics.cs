@@ -12,4 +12,14 @@ static class AdmissionMetrics
         "storecluster_answers_given_up_total",
         "The total number of answers that were given up because their client did not take them in time."
     );
+
+    public static readonly Tally RejectedForMemory = StoreMetrics.Counter(
+        "storecluster_memory_rejected_requests_total",
+        "The total number of requests and streams rejected because their client held its share of memory."
+    );
+
+    public static readonly Tally ConnectionsShed = StoreMetrics.Counter(
+        "storecluster_memory_closed_connections_total",
+        "The total number of connections closed because clients held more than their share of the memory budget."
+    );
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
@@ -15,8 +16,7 @@ sealed class Client(string name)
 
     int taken;
     int arriving;
-    int staying;
-    long watcherBytes;
+    long heldBytes;
 
     /// <summary>"user alice", "certificate api", "address 10.0.0.7".</summary>
     public string Name => name;
@@ -55,8 +55,12 @@ sealed class Client(string name)
     /// <summary>Requests that have begun, and whose message is not there.</summary>
     public int Arriving => Volatile.Read(ref arriving);
 
-    /// <summary>Memory that its watchers take.</summary>
-    public long WatcherBytes => Volatile.Read(ref watcherBytes);
+    /// <summary>What <see cref="ClientMemory"/> counts for all of its connections.</summary>
+    public long HeldBytes
+    {
+        get => Volatile.Read(ref heldBytes);
+        set => Volatile.Write(ref heldBytes, value);
+    }
 
     /// <summary>Hashes of everything that are computed for it.</summary>
     public Share Hashes { get; } = new();
@@ -67,26 +71,10 @@ sealed class Client(string name)
     public void Take(int requests) => Interlocked.Add(ref taken, requests);
 
     public void Arrive(int requests) => Interlocked.Add(ref arriving, requests);
-
-    public void Watch(long bytes) => Interlocked.Add(ref watcherBytes, bytes);
-
-    /// <summary>For a stream, or a call that waits for other clients. Each takes some ten kilobytes for as long as the
-    /// client likes, and a client has as many connections as it likes.</summary>
-    /// <returns>False: it has as many as it may.</returns>
-    public bool TryStay(int most)
-    {
-        if (Interlocked.Increment(ref staying) <= most)
-            return true;
-        Leave();
-        return false;
-    }
-
-    /// <summary>After <see cref="TryStay"/>.</summary>
-    public void Leave() => Interlocked.Decrement(ref staying);
 }
 
 /// <summary>All clients of this process, by name.</summary>
-sealed class Clients(Admission requests, TimeProvider time)
+sealed class Clients(Admission requests, ClientMemory memory, TimeProvider time)
 {
     /// <summary>Beyond so many, those are forgotten that have not come for a while: what they had had no longer
     /// counts.</summary>
@@ -96,6 +84,8 @@ sealed class Clients(Admission requests, TimeProvider time)
 
     readonly ConcurrentDictionary<string, Client> all = new(StringComparer.Ordinal);
     long forgottenAt;
+
+    public ClientMemory Memory => memory;
 
     public Client Named(string name)
     {
@@ -109,13 +99,15 @@ sealed class Clients(Admission requests, TimeProvider time)
     /// <see cref="ConnectedClient"/>.</summary>
     public void Know(ListenOptions listen) =>
         listen.Use(next =>
-            connection =>
+            async connection =>
             {
                 var client = new ConnectedClient(connection, this);
+                using var account = client.Memory;
+                connection.Features.Set<IMemoryPoolFeature>(account);
                 connection.Features.Set(client);
                 if (ClientServer.SpeaksHttp2(listen, connection))
                     connection.Transport = new PacedTransport(connection.Transport, client, requests);
-                return next(connection);
+                await next(connection);
             }
         );
 
@@ -149,6 +141,8 @@ sealed class ConnectedClient(ConnectionContext connection, Clients clients)
     (Client Client, int Requests) taken = (Client.Nobody, 0);
 
     public ConnectionUse Use { get; } = connection.Features.Get<ConnectionSlot>()?.Use ?? new();
+
+    public ConnectionMemory Memory => field ??= new(clients.Memory, () => Last, connection.Abort);
 
     /// <summary>As far as the connection and its last login tell.</summary>
     public Client Last => known?.User ?? Peer;

@@ -10,6 +10,9 @@ namespace Store.Server;
 readonly record struct FairLimits(long Alone, long BesideOthers, long Total, long Lately)
 {
     public const int HolderFactor = 25;
+
+    /// <summary>What each client may hold even while others exhaust the total.</summary>
+    public long Guaranteed { get; init; }
 }
 
 /// <summary>One client's part in a queue. It belongs to the queue from the first request on.</summary>
@@ -69,7 +72,8 @@ sealed class FairQueue(FairLimits limits)
     public bool TryEnter(Share who, long cost, long ticks)
     {
         Notice(who, ticks);
-        if (who.Line.Count > 0 || isFull || Obstacle(who, cost, ticks) != Obstacles.None)
+        var isGuaranteed = who.Held + cost <= limits.Guaranteed;
+        if (who.Line.Count > 0 || (!isGuaranteed && (isFull || Obstacle(who, cost, ticks) != Obstacles.None)))
             return false;
         Take(who, cost);
         return true;

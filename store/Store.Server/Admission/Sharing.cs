@@ -5,11 +5,12 @@ namespace Store.Server;
 /// <summary>What the clients of a member share, and how each gets its part.</summary>
 public sealed class Sharing
 {
-    internal Sharing(SharingOptions options, long answerBytes, TimeProvider time)
+    internal Sharing(SharingOptions options, MemoryBudget budget, long answerBytes, TimeProvider time)
     {
-        Requests = Admission.OfRequests(options, time);
+        Requests = Admission.OfRequests(options, budget.Proposals, time);
+        Clients = new(budget.Clients);
         Memory = Admission.OfBytes(answerBytes, time);
-        Arrivals = Admission.OfBytes(answerBytes, time);
+        Arrivals = Admission.OfBytes(Math.Min(answerBytes, budget.Answers), time);
         Events = Admission.OfMessages(answerBytes, time);
         PastEvents = Admission.OfLongReads(time);
         Json = Admission.OfMessages(answerBytes, time);
@@ -17,8 +18,8 @@ public sealed class Sharing
         Patience = new(options.AnswerTimeout, time);
     }
 
-    /// <summary>Of one client, on all of its connections: see <see cref="Client.TryStay"/>.</summary>
-    internal int StreamsMax { get; init; } = ServerOptions.StreamsPerConnectionDefault;
+    /// <summary>Requests, streams, watchers and buffers.</summary>
+    internal ClientMemory Clients { get; }
 
     /// <summary>Requests that are worked on, and turns of watches.</summary>
     internal Admission Requests { get; }

@@ -98,8 +98,8 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         }
 
         // The first stream of a connection counts for its address: its login was not looked at yet.
-        var client = ConnectedClient.Of(http);
-        if (method.Stays && !client.TryStay(sharing.StreamsMax))
+        var (account, bytes) = (ConnectionMemory.Of(http), BytesOf(http.Request));
+        if (account?.TryAdd(bytes, method.Stays ? MemoryUse.Lasting : MemoryUse.Request) == false)
         {
             UnaryEndpoint.Refuse(http, StatusMapping.ToStatus(StoreError.TooManyRequests));
             return;
@@ -119,10 +119,14 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         {
             await requests.EndAsync(ending);
             use?.End();
-            if (method.Stays)
-                client.Leave();
+            account?.Add(-bytes);
         }
     }
+
+    /// <summary>The memory of an open stream, whose headers stay as strings.</summary>
+    static long BytesOf(HttpRequest request) =>
+        ConnectionMemory.CallBytes * 3 / 2
+        + request.Headers.Sum(header => sizeof(char) * (header.Key.Length + header.Value.Sum(v => v?.Length ?? 0)));
 
     /// <summary>The caller of a request, if that is a stream, may go on.</summary>
     public static void LetIn(HttpContext http, Credentials who)

@@ -15,15 +15,13 @@ namespace Store.Server;
 /// </remarks>
 sealed class AuditLog : IAsyncDisposable
 {
-    const int WaitingBytesMax = 16 << 20;
-
     readonly QueuedOutput output;
     readonly TimeProvider time;
 
-    AuditLog(AuditLevel level, LogOutput output, TimeProvider time)
+    AuditLog(AuditLevel level, LogOutput output, TimeProvider time, MemoryBudget memory)
     {
         (Level, this.time) = (level, time);
-        this.output = new(output, WaitingBytesMax, StoreMetrics.AuditEventsDropped, dropped =>
+        this.output = new(output, (int)memory.AuditQueue, StoreMetrics.AuditEventsDropped, dropped =>
             Encoding.UTF8.GetBytes($"{{\"time\":\"{Now:O}\",\"dropped\":{dropped}}}\n")
         );
     }
@@ -32,18 +30,20 @@ sealed class AuditLog : IAsyncDisposable
 
     /// <summary>Null where there is to be none.</summary>
     /// <exception cref="FlagException">The file cannot be written.</exception>
-    public static AuditLog? Open(AuditOptions? options, TimeProvider time) =>
+    public static AuditLog? Open(AuditOptions? options, TimeProvider time, MemoryBudget memory) =>
         options is null
             ? null
-            : To(
+            : new(
                 options.Level,
                 options.Path == "-"
                     ? StandardStream.Output
                     : LogFile.OpenPrivate(options.Path, options.Rotation, time, "--audit-log-path"),
-                time
+                time,
+                memory
             );
 
-    public static AuditLog To(AuditLevel level, LogOutput output, TimeProvider time) => new(level, output, time);
+    public static AuditLog To(AuditLevel level, LogOutput output, TimeProvider time) =>
+        new(level, output, time, MemoryBudget.Default);
 
     /// <summary>The middleware in front of everything: it hears of what is refused anywhere behind it.</summary>
     public async Task InvokeAsync(HttpContext http, RequestDelegate next)

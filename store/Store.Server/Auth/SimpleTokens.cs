@@ -23,11 +23,17 @@ sealed class SimpleTokens : ITokens
     readonly TimeSpan timeToLive;
     readonly TimeProvider time;
     readonly ConcurrentDictionary<string, Login> logins = new(StringComparer.Ordinal);
+    readonly long bytesMax;
     long lastSweep;
 
-    public SimpleTokens(ReplicaLoop loop, TimeSpan timeToLive, TimeProvider time)
+    /// <summary>Of the tokens at the last sweep, and of those granted since.</summary>
+    long bytes;
+
+    /// <param name="bytesMax">Beyond it the least recently used tokens expire early. Their clients authenticate
+    /// again.</param>
+    public SimpleTokens(ReplicaLoop loop, TimeSpan timeToLive, long bytesMax, TimeProvider time)
     {
-        (this.loop, this.timeToLive, this.time) = (loop, timeToLive, time);
+        (this.loop, this.timeToLive, this.bytesMax, this.time) = (loop, timeToLive, bytesMax, time);
         lastSweep = time.GetTimestamp();
         loop.TokenGranted += Remember;
     }
@@ -63,7 +69,8 @@ sealed class SimpleTokens : ITokens
     {
         var now = time.GetTimestamp();
         Sweep(now);
-        logins[granted.Token] = new(granted.User, granted.Revision) { LastSeen = now };
+        var login = logins[granted.Token] = new(granted.User, granted.Revision) { LastSeen = now };
+        bytes += login.Bytes;
     }
 
     /// <summary>Being found is being seen. What the user and the present revision then mean is settled by the view of
@@ -87,12 +94,19 @@ sealed class SimpleTokens : ITokens
 
     void Sweep(long now)
     {
-        if (time.GetElapsedTime(lastSweep, now) < SweepInterval)
+        if (bytes < bytesMax && time.GetElapsedTime(lastSweep, now) < SweepInterval)
             return;
-        lastSweep = now;
+        (lastSweep, bytes) = (now, 0);
         foreach (var login in logins)
             if (time.GetElapsedTime(login.Value.LastSeen, now) >= timeToLive)
                 logins.TryRemove(login);
+            else
+                bytes += login.Value.Bytes;
+        if (bytes < bytesMax)
+            return;
+        foreach (var login in logins.ToArray().OrderBy(login => login.Value.LastSeen))
+            if (bytes > bytesMax / 8 * 7 && logins.TryRemove(login))
+                bytes -= login.Value.Bytes;
     }
 
     static ulong? IndexIn(string token)
@@ -110,6 +124,9 @@ sealed class SimpleTokens : ITokens
         long lastSeen;
 
         public string User => user;
+
+        /// <summary>With its token and its node in the dictionary.</summary>
+        public long Bytes => 200 + sizeof(char) * user.Length;
 
         public ulong Revision => revision;
 

@@ -21,6 +21,7 @@ public static class StoreProcess
         // Else the collector stops everything as soon as two thirds of its oldest small objects are holes. That is
         // usual here, and little memory: most stands in slabs. ConserveMemory in Store.csproj bounds all holes.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
+        Allocators.Limit(options.Memory);
         try
         {
             using var lines = LogLines.Open(options.Log, TimeProvider.System);
@@ -89,7 +90,7 @@ public static class StoreProcess
         var tls = ClientTls(options, logger);
         MetricsPage.Open();
         using var traces = OtlpTraces.Start(options.Traces);
-        await using var audit = AuditLog.Open(options.Audit, TimeProvider.System);
+        await using var audit = AuditLog.Open(options.Audit, TimeProvider.System, options.Memory);
         if (audit is not null)
             ProcessExit.FlushOnCrash(audit.Flush);
         await using var ports = await ClientPorts.BindAsync(options, logging, TimeProvider.System, stopping);

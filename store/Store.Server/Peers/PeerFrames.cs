@@ -95,8 +95,9 @@ static class PeerFrames
             throw new InvalidDataException("frame of an impossible length");
         if (buffer.Length < FrameBuffer.HeaderBytes + length)
             return false;
-        // Most of what arrives is entries, which stay as they came.
-        var taken = EntryMemory.Take(length);
+        // Entries stay in the log as they came, and keep their whole slab alive: other frames must not fill it.
+        var hasEntries = (FrameType)header[^1] is FrameType.AppendEntries or FrameType.Propose;
+        var taken = hasEntries ? EntryMemory.Take(length) : GC.AllocateUninitializedArray<byte>(length);
         buffer.Slice(FrameBuffer.HeaderBytes, length).CopyTo(taken.Span);
         body = taken;
         if (Crc32C.Compute(taken.Span) != BinaryPrimitives.ReadUInt32LittleEndian(header[4..]))

@@ -13,7 +13,6 @@ namespace Store.Server;
 sealed class EngineFlusher : IDisposable
 {
     const ulong EntriesMax = 20_000;
-    const long BytesMax = 64 << 20;
     static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(30);
 
     /// <summary>After saving the index it rests so many times as long before it saves one for a compaction: clients may
@@ -28,7 +27,6 @@ sealed class EngineFlusher : IDisposable
     readonly Thread thread;
     RocksEngine engine;
     LogIndex durable;
-    long durableBytes;
     long sinceTimestamp;
     long restsUntil;
 
@@ -38,6 +36,9 @@ sealed class EngineFlusher : IDisposable
     bool isWanted;
     bool mustSave;
     bool wasCorrupt;
+
+    /// <summary>The replica waits for a flush that begins after its request.</summary>
+    bool isRequested;
     bool stopping;
 
     public EngineFlusher(
@@ -68,12 +69,18 @@ sealed class EngineFlusher : IDisposable
                 SaveIndex();
             if (view.Applied == durable || isWanted)
                 return;
-            if (
-                view.Applied > durable + EntriesMax
-                || Math.Abs(view.LiveBytes - durableBytes) > BytesMax
-                || time.GetElapsedTime(sinceTimestamp) > TimeMax
-            )
+            if (view.Applied > durable + EntriesMax || time.GetElapsedTime(sinceTimestamp) > TimeMax)
                 Want();
+        }
+    }
+
+    /// <summary>See <see cref="Effects.FlushEngine"/>.</summary>
+    public void Request()
+    {
+        lock (gate)
+        {
+            isRequested = true;
+            Monitor.Pulse(gate);
         }
     }
 
@@ -146,8 +153,9 @@ sealed class EngineFlusher : IDisposable
     {
         lock (gate)
         {
-            while (!isWanted && !stopping)
+            while (!isWanted && !(isRequested && newest is not null) && !stopping)
                 Monitor.Wait(gate);
+            (isWanted, isRequested) = (true, false);
             return stopping ? null : (engine, newest!);
         }
     }
@@ -177,7 +185,7 @@ sealed class EngineFlusher : IDisposable
         {
             if (engine != target)
                 return;
-            (durable, durableBytes, sinceTimestamp) = (view.Applied, view.LiveBytes, time.GetTimestamp());
+            (durable, sinceTimestamp) = (view.Applied, time.GetTimestamp());
             (isOld, mustSave) = (mustSave || index.IsWorthSaving(view), false);
         }
         flushed(view.Applied);

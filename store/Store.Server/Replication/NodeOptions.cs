@@ -17,7 +17,8 @@ static class NodeOptions
                 Id = self,
                 ElectionTimeoutTicks = Math.Max(2, options.ElectionTimeoutMs / options.HeartbeatIntervalMs),
                 HeartbeatTicks = 1,
-                UncommittedBytesMax = options.Memory.UncommittedLog,
+                UncommittedBytesMax = options.Memory.Log,
+                InflightBytesMax = options.Memory.Inflight,
             },
             Incarnation = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
             Namespace = options.PeerNamespace,
@@ -26,6 +27,8 @@ static class NodeOptions
             LearnersMax = options.LearnersMax,
             StrictReconfigCheck = options.StrictReconfigCheck,
             CatchUpEntries = (ulong)Math.Max(0, options.SnapshotCatchUpEntries),
+            PendingBytesMax = options.Memory.Proposals + options.RequestBytesMax,
+            LogMemoryBytes = options.Memory.Log,
             CatchUpBytes = options.Memory.CatchUpLog,
             AwaitedLogBytes = Math.Min(options.Memory.AwaitedLog, LogVolumeBytes(options) / 8),
         };
@@ -38,6 +41,7 @@ static class NodeOptions
         {
             QuotaBytes = options.QuotaBytes,
             AnswerBytesMax = options.ReadResponseBytesMax,
+            ResidentBytesMax = options.Memory.State,
             ValueCacheBytes = options.Memory.Values,
             EventTailBytes = options.Memory.Events,
             LeaseTtlMinSeconds = (3 * options.ElectionTimeoutMs / 2 + 999) / 1000,
@@ -47,6 +51,7 @@ static class NodeOptions
         new(TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs), options.RequestTimeout, options.RequestBytesMax)
         {
             ElectionTimeout = TimeSpan.FromMilliseconds(options.ElectionTimeoutMs),
+            QueuedBytesMax = options.Memory.Proposals + options.RequestBytesMax,
             SlowApply = options.Warnings.Apply,
         };
 
@@ -72,6 +77,7 @@ static class NodeOptions
     public static WalOptions Wal(ServerOptions options, ILogger logger) =>
         new()
         {
+            SegmentBytes = options.Memory.WalSegment,
             Sync = !options.UnsafeNoSync,
             Synced = duration =>
             {

@@ -122,6 +122,8 @@ public sealed partial class ReplicaLoop : IDisposable
 
     internal Action<StateView> Applied { get; set; } = _ => { };
 
+    internal Action FlushEngine { get; set; } = () => { };
+
     internal Action Removed { get; set; } = () => { };
 
     internal Action<Exception> Failed { get; set; } = _ => { };
@@ -455,6 +457,8 @@ public sealed partial class ReplicaLoop : IDisposable
         }
         if (effects.CutLog is { } upTo)
             writer.Cut(upTo);
+        if (effects.FlushEngine)
+            FlushEngine();
         if (effects.Removed)
             Removed();
     }

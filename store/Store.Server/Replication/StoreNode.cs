@@ -183,6 +183,7 @@ public sealed class StoreNode : IAsyncDisposable
             Guard();
         network.ToldRemoved = () => End(Removal);
         Loop.Applied = Follow;
+        Loop.FlushEngine = flusher.Request;
         Loop.DeletableUpTo = flusher.DeletableUpTo;
         // The engine is asked for its size: not on the loop's thread.
         Loop.Compacted = (revision, took) => _ = Task.Run(() => TellCompacted(revision, took), CancellationToken.None);

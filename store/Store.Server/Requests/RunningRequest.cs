@@ -24,10 +24,36 @@ sealed class RunningRequest(RunningRequests.Group? home, int place)
     BegunSteps begun;
     int begunCount;
     long started;
+    long heldBytes;
 
     public string Path { get; private set; } = "";
 
     public Client Client { get; private set; } = Client.Nobody;
+
+    /// <summary>The account of the request's connection; null if it has none.</summary>
+    public ConnectionMemory? Memory { get; set; }
+
+    /// <summary>Charges the bytes to the client until the request ends. False if it holds its share already.</summary>
+    public bool TryHold(long bytes, MemoryUse use = MemoryUse.Request)
+    {
+        if (Memory?.TryAdd(bytes, use) == false)
+            return false;
+        heldBytes += bytes;
+        return true;
+    }
+
+    /// <summary>The same for memory that is allocated already.</summary>
+    public void Hold(long bytes)
+    {
+        Memory?.Add(bytes);
+        heldBytes += bytes;
+    }
+
+    public void ReleaseMemory()
+    {
+        Memory?.Add(-heldBytes);
+        (Memory, heldBytes) = (null, 0);
+    }
 
     /// <summary>Zero until the first bytes tell it.</summary>
     public long MessageBytes { get; set; }

@@ -24,6 +24,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
 
     static readonly TimeSpan CompactionPollInterval = TimeSpan.FromMilliseconds(10);
 
+    readonly long deletedKeysMax = options.Memory.DeletedKeys;
     readonly Admission searches = Admission.OfSearches(TimeProvider.System);
 
     public IEnumerable<UnaryMethod> Methods =>
@@ -123,7 +124,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         StoreMetrics.Puts.Add();
         if (RequestValidation.CheckPut(put) is not StoreError.None and var invalid)
             return new(invalid);
-        if (!DeletionRoom.Holds(loop.View.Crowded.KeysOf(put.Lease)))
+        if (loop.View.Crowded.KeysOf(put.Lease) >= deletedKeysMax)
             return new(StoreError.LeaseTooLarge);
         return loop.IsLearner
             ? new(StoreError.NotSupportedForLearner)
@@ -137,7 +138,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         StoreMetrics.Puts.Add();
         if (RequestValidation.CheckPut(request) is not StoreError.None and var invalid)
             return new(invalid);
-        if (!DeletionRoom.Holds(loop.View.Crowded.KeysOf(request.Lease)))
+        if (loop.View.Crowded.KeysOf(request.Lease) >= deletedKeysMax)
             return new(StoreError.LeaseTooLarge);
         return ProposeWeighedAsync<PutResponse>(new() { Put = request }, caller, static r => r.Header);
     }
@@ -162,7 +163,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         StoreMetrics.Txns.Add();
         if (RequestValidation.CheckTxn(request, options.TxnOperationsMax) is not StoreError.None and var invalid)
             return new(invalid);
-        if (!DeletionRoom.Holds(loop.View.Crowded.KeysOf(request)))
+        if (loop.View.Crowded.KeysOf(request) >= deletedKeysMax)
             return new(StoreError.LeaseTooLarge);
         var weight = loop.View.Weigh(request, memory.Budget);
         if (weight.Looks > CommandWeight.LooksMax)
@@ -219,9 +220,9 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
     }
 
     /// <summary>What needs little memory and time to be applied and answered need not ask for it.</summary>
-    static bool IsLight(CommandWeight weight) =>
-        weight.AnswerCost <= SmallAnswerBytes
-        && weight.Deletions <= DeletionRoom.KeysAlwaysHeld
+    bool IsLight(CommandWeight weight) =>
+        weight.AnswerCost <= Math.Min(SmallAnswerBytes, memory.Budget / 256)
+        && weight.Deletions <= deletedKeysMax
         && weight.Looks <= LooksAlwaysLight;
 
     ValueTask<Answer> ProposeWeighedAsync<TResponse>(
@@ -254,7 +255,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
     {
         if (weight.AnswerCost > memory.Budget)
             return StoreError.AnswerTooLarge;
-        if (!DeletionRoom.Holds(weight.Deletions))
+        if (weight.Deletions > deletedKeysMax)
             return StoreError.TooManyDeletions;
         // Everybody's writes wait while keys are looked at. Who asks for as many looks as there may be has one such
         // transaction under way at a time.
@@ -285,6 +286,8 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
             if (await loop.ReadIndexAsync(CancellationToken.None) is not StoreError.None and var notReady)
                 return notReady;
         }
+        if (caller.Request?.Memory is { } buffers && !await buffers.WaitForRoomAsync(options.RequestTimeout))
+            return StoreError.TooManyRequests;
         caller.Request?.Enter(RequestSteps.Reading);
         return StoreError.None;
     }

@@ -130,6 +130,14 @@ public static class StatusMapping
             )
         },
         {
+            StoreError.StateMemoryFull,
+            Row(
+                StatusCode.ResourceExhausted,
+                "keys, revisions and leases fill the memory budget: delete keys and compact, or raise the memory"
+                    + " limit of all members"
+            )
+        },
+        {
             StoreError.TooManyDeletions,
             Row(
                 StatusCode.ResourceExhausted,

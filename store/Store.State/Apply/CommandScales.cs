@@ -172,8 +172,11 @@ readonly struct CommandScales(RangeReader reader, long costMax)
         return weight;
     }
 
+    /// <summary>With ignore_value a few bytes of request copy a whole value.</summary>
     long Weigh(PutRequest request) =>
-        request.PrevKv ? Weigh(new(request.Key.Span, []), reader.Current, long.MaxValue, isSelected: false, false) : 0;
+        request.PrevKv || request.IgnoreValue
+            ? Weigh(new(request.Key.Span, []), reader.Current, long.MaxValue, isSelected: false, false)
+            : 0;
 
     CommandWeight Weigh(DeleteRangeRequest request)
     {

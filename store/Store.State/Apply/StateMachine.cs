@@ -19,6 +19,10 @@ public sealed record StateOptions
     /// <summary>Quota for live bytes; zero or less: none.</summary>
     public long QuotaBytes { get; init; } = 2L << 30;
 
+    /// <summary>Limit for <see cref="StateView.ResidentBytes"/>. Commands that would add to it are rejected before
+    /// they are proposed.</summary>
+    public long ResidentBytesMax { get; init; } = long.MaxValue / 2;
+
     /// <summary>Memory for the answer to one command.</summary>
     public long AnswerBytesMax { get; init; } = 128 << 20;
 
@@ -62,7 +66,7 @@ public sealed partial class StateMachine
         cluster = new(batch);
         auth = new(batch);
         quota = new(store, leases, cluster);
-        times = new(batch);
+        times = new(batch, engine);
         commands = new(store, leases, cluster, new(auth, leases), quota, times, new(options.AnswerBytesMax));
     }
 
@@ -110,6 +114,18 @@ public sealed partial class StateMachine
     internal IEnumerable<LeaseInfo> LeasesFrom(LeaseId first) => leases.From(first);
 
     public LeaseInfo? FindLease(LeaseId id) => leases.Find(id);
+
+    /// <summary>Whether the encoded command would add to a state that already takes its share of memory.</summary>
+    /// <param name="tolerance">Bytes by which the state may exceed <see cref="StateOptions.ResidentBytesMax"/>.</param>
+    internal bool LacksMemoryFor(ReadOnlyMemory<byte> command, long tolerance = 0)
+    {
+        var free = options.ResidentBytesMax + tolerance - View.ResidentBytes;
+        // The last eighth is reserved for updates: Kubernetes has to update a key before it compacts.
+        if (free > options.ResidentBytesMax / 8 || LoggedCommand.TryRead(command) is not { } decoded)
+            return false;
+        return new StateGrowth(store).Of(decoded) is var growth
+            && (growth == Growth.Entries || (growth == Growth.History && free <= 0));
+    }
 
     /// <summary>
     /// Settles in the command what depends on this member's own options, before it enters the log: its quota, the floor
@@ -209,7 +225,7 @@ public sealed partial class StateMachine
         (Applied, AppliedTerm) = (new(state.Index), new(state.Term));
         batch.Hash = state.Hash;
         trail.Add(Applied, state.Hash);
-        times.Restore(engine, new(state.Revision));
+        times.Restore(new(state.Revision));
         quota.RefusedCost = state.RefusedCost;
         store.Restore(state, compactor.Reached, leases);
         Publish();
@@ -232,6 +248,7 @@ public sealed partial class StateMachine
         engine.Write(batch.Writes);
         batch.Writes.Clear();
         store.Written();
+        times.Written();
     }
 
     void Publish() =>
@@ -244,5 +261,6 @@ public sealed partial class StateMachine
             LeaseCount = leases.Count,
             Crowded = leases.Crowded,
             LiveBytes = quota.LiveBytes,
+            ResidentBytes = ResidentCost.Of(store, leases, auth.View),
         };
 }

@@ -48,6 +48,10 @@ public sealed partial class StateView
 
     public CrowdedLeases Crowded { get; internal init; } = CrowdedLeases.None;
 
+    /// <summary>Estimated memory of what cannot be evicted: the key index, leases, users and roles. It differs between
+    /// members while they compact.</summary>
+    public long ResidentBytes { get; internal init; }
+
     /// <summary>Bytes that the quota counts: keys, values and what they cost, live and not yet compacted, and
     /// leases.</summary>
     public long LiveBytes { get; internal init; }

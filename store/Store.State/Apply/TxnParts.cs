@@ -17,15 +17,17 @@ public ref struct TxnParts
     /// <summary>More than any list may have, since transactions in it have lists of their own.</summary>
     public static long Most(int operationsMax) => 64L * operationsMax;
 
-    public static bool Exceed(in ReadOnlySequence<byte> message, long most)
+    /// <summary>Counts no further than one more than <paramref name="most"/>.</summary>
+    public static long Count(in ReadOnlySequence<byte> message, long most)
     {
-        // Each takes two bytes at least: nearly every transaction is shorter.
-        if (message.Length <= 2 * most)
-            return false;
         var parts = new TxnParts { reader = new(message), left = most };
         parts.CountTxn(message.Length, nesting: 0);
-        return parts.left < 0;
+        return most - parts.left;
     }
+
+    /// <summary>Each part takes at least two bytes, so short messages are not scanned.</summary>
+    public static bool Exceed(in ReadOnlySequence<byte> message, long most) =>
+        message.Length > 2 * most && Count(message, most) > most;
 
     /// <summary>False when there is nothing more to count: they are too many, or what comes is no message, as who
     /// parses it will find, too.</summary>

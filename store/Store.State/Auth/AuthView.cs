@@ -74,8 +74,9 @@ public sealed record AuthView(
         rights = new(StringComparer.Ordinal);
     }
 
-    /// <summary>Memory that users and roles take, about.</summary>
-    public long Bytes => Users.Values.Sum(user => user.Bytes) + Roles.Values.Sum(role => role.Bytes);
+    /// <summary>Estimated memory of users and roles. Computed once for each view.</summary>
+    public long Bytes =>
+        field != 0 ? field : field = 1 + Users.Values.Sum(user => user.Bytes) + Roles.Values.Sum(role => role.Bytes);
 
     public IEnumerable<AuthUser> UsersInOrder => Users.Values.OrderBy(user => user.Name, NameOrder);
 

@@ -12,6 +12,9 @@ sealed class MvccStore
     /// <summary>A list that has held more changes is not kept for the next apply.</summary>
     const int ChangesKeptMax = 4_096;
 
+    /// <summary>Clients can compact faster than rows are deleted. Only the latest are remembered for hashing.</summary>
+    const int CompactionsKeptMax = 16;
+
     readonly ViewSources published;
     readonly AppliedBatch batch;
     readonly long batchBytesMax;
@@ -49,6 +52,9 @@ sealed class MvccStore
 
     /// <summary>Keys and values of every put since the start.</summary>
     public long TotalPutBytes { get; private set; }
+
+    /// <summary>Estimated memory of the index and of the keys' attachments to leases.</summary>
+    public long ResidentBytes { get; private set; }
 
     public long CachedBytes => Cache.Bytes;
 
@@ -139,7 +145,7 @@ sealed class MvccStore
         if (revision > Revision)
             return StoreError.FutureRevision;
         Space = Space with { CompactedBytes = SupersededUpTo(revision) };
-        Compactions = [.. Compactions, new(new(Compacted), new(revision))];
+        Compactions = [.. Compactions.TakeLast(CompactionsKeptMax - 1), new(new(Compacted), new(revision))];
         Compacted = revision;
         return StoreError.None;
     }
@@ -154,12 +160,13 @@ sealed class MvccStore
             return;
         if (entry.IsGoneAfter(revision))
         {
+            ResidentBytes -= ResidentCost.OfKey(entry);
             index.Remove(key);
             return;
         }
         var older = entry.OlderAfter(revision);
         if (older.Count < entry.Older.Count)
-            index.Set(key, entry.Change, older);
+            Set(entry, key, entry.Change, older);
     }
 
     /// <summary>Starts from what the engine holds: the saved index if it is of use, and the rows since then in the
@@ -188,6 +195,7 @@ sealed class MvccStore
         }
         var restored = new RestoredKeys(leases, Compacted, []);
         IndexReader.Walk(index.Root, new([], [0]), long.MinValue, descending: false, ref restored);
+        ResidentBytes = restored.ResidentBytes;
         foreach (var key in restored.Compacted)
             Trim(key, Compacted);
     }
@@ -234,7 +242,13 @@ sealed class MvccStore
                 ? entry.Older.With(new(entry.Id, entry.Tombstone))
                 : default;
         RowsIndexed++;
-        index.Set(key, new(id, fields.Create, fields.Version, fields.Lease, fields.Value.Length, tombstone), older);
+        Set(old, key, new(id, fields.Create, fields.Version, fields.Lease, fields.Value.Length, tombstone), older);
+    }
+
+    void Set(in KeyEntry? old, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
+    {
+        ResidentBytes += ResidentCost.OfKey(key.Length, older.Count, change) - ResidentCost.OfKey(old);
+        index.Set(key, change, older);
     }
 
     void Record(RowId id, ReadOnlyMemory<byte> row, KeyEntry? previous)
@@ -251,12 +265,15 @@ sealed class MvccStore
 
     /// <param name="compactedKeys">Gets those of which compaction has deleted something since the index was
     /// saved.</param>
-    readonly struct RestoredKeys(LeaseTable leases, long compacted, List<byte[]> compactedKeys) : IEntryVisitor
+    struct RestoredKeys(LeaseTable leases, long compacted, List<byte[]> compactedKeys) : IEntryVisitor
     {
-        public List<byte[]> Compacted => compactedKeys;
+        public readonly List<byte[]> Compacted => compactedKeys;
+
+        public long ResidentBytes { get; private set; }
 
         public bool Visit(in KeyEntry entry)
         {
+            ResidentBytes += ResidentCost.OfKey(entry);
             if (entry.Change.Lease != 0)
                 leases.Attach(new(entry.Change.Lease), entry.Key);
             if (entry.IsGoneAfter(compacted) || entry.OlderAfter(compacted).Count < entry.Older.Count)

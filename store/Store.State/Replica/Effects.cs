@@ -30,6 +30,10 @@ public sealed record Effects
     /// <summary>The log on disk may forget everything up to here.</summary>
     public LogIndex? CutLog { get; init; }
 
+    /// <summary>Make the engine durable now, then call <see cref="Replica.EngineFlushed"/>. Not repeated until
+    /// then.</summary>
+    public bool FlushEngine { get; init; }
+
     /// <summary>This member was removed from the cluster some time ago, nobody needs it any more, and it must stop.
     /// Said once.</summary>
     public bool Removed { get; init; }

@@ -42,8 +42,12 @@ sealed class LeaseClock(int tickMilliseconds)
     /// those.</summary>
     public void Forget(LeaseId id)
     {
-        if (!held.Remove(id) || ends.Count <= 2 * held.Count + GoneMin)
+        if (!held.Remove(id) || Math.Max(ends.Count, checkpoints.Count) <= 2 * held.Count + GoneMin)
             return;
+        var due = checkpoints.UnorderedItems.Where(item => held.ContainsKey(item.Element));
+        var kept = due.DistinctBy(item => item.Element).ToList();
+        checkpoints.Clear();
+        checkpoints.EnqueueRange(kept);
         ends.Clear();
         ends.EnqueueRange(held.Select(lease => (lease.Key, (lease.Value.End, lease.Key.Value))));
     }

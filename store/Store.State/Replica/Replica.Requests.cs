@@ -22,7 +22,8 @@ public sealed partial class Replica
     public void Propose(ulong requestId, ReadOnlyMemory<byte> command)
     {
         Invariant.Require(requestId != 0);
-        if (Refusal() is var refusal && refusal != StoreError.None)
+        var refusal = state.LacksMemoryFor(command) ? StoreError.StateMemoryFull : Refusal();
+        if (refusal != StoreError.None)
         {
             replies.Add(new(requestId, refusal, null));
             return;
@@ -90,9 +91,6 @@ public sealed partial class Replica
         raft.TransferLeadership(target);
     }
 
-    /// <summary>A leader keeps them in its log.</summary>
-    long PendingBytesMax => IsLeader ? options.Raft.UncommittedBytesMax : options.ForwardedBytesMax;
-
     /// <summary>Why nothing can be proposed now.</summary>
     StoreError Refusal()
     {
@@ -100,7 +98,7 @@ public sealed partial class Replica
             return StoreError.Stopped;
         if (CorruptionRefusal is not StoreError.None and var corruption)
             return corruption;
-        if (pending.Count >= options.PendingProposalsMax || pending.Bytes >= PendingBytesMax)
+        if (pending.Count >= options.PendingProposalsMax || pending.Bytes >= options.PendingBytesMax)
             return StoreError.TooManyRequests;
         if (raft.CommitIndex > state.Applied + options.ApplyBacklogMax)
             return StoreError.TooManyRequests;

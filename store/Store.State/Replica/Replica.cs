@@ -119,8 +119,7 @@ public sealed partial class Replica
             ReadIndexRetries++;
             raft.ReadIndex(context);
         }
-        if (proposals.Count > 0 || changes.Count > 0)
-            proposalsArrived = true;
+        ResumeProposing();
         if (IsLeader && !removed)
             LeadTick();
         RebuildTick();
@@ -164,7 +163,7 @@ public sealed partial class Replica
         // lost: its sender finds out by probing where this member stands.
         if (message is Message.InstallSnapshot && restoring is not null)
             return;
-        if (!TakeIntegrityMessage(message))
+        if (!HoldBack(message) && !TakeIntegrityMessage(message))
             raft.Step(message);
     }
 
@@ -204,7 +203,11 @@ public sealed partial class Replica
 
     /// <summary>The engine has made everything up to here durable: the log may be cut after it, less what lagging
     /// followers may want.</summary>
-    public void EngineFlushed(LogIndex index) => retention.EngineFlushed(index);
+    public void EngineFlushed(LogIndex index)
+    {
+        retention.EngineFlushed(index);
+        ResumeProposing();
+    }
 
     public bool HasEffects =>
         raft.HasReady
@@ -214,6 +217,7 @@ public sealed partial class Replica
         || replies.Count > 0
         || readReplies.Count > 0
         || publish
+        || (MayApply && retention.WantsFlush(state.Applied))
         || integrityMessages.Count > 0
         || statesWanted.Count > 0
         || (committed.Count > 0 && MayApply)
@@ -224,7 +228,7 @@ public sealed partial class Replica
         ObserveLeadership();
         if (committed.Count > 0 && MayApply)
             ApplyCommitted();
-        ProposeWaiting();
+        ProposeWithinLimit();
         if (reads.WantsRound && !leader.IsNone)
             raft.ReadIndex(reads.NextContext(now));
 
@@ -285,6 +289,7 @@ public sealed partial class Replica
             Restore = ready.Restore,
             Published = publish ? state.View : null,
             CutLog = cut,
+            FlushEngine = MayApply && retention.TakeFlush(state.Applied),
             Removed = leaving,
         };
         leaving = false;

@@ -23,9 +23,12 @@ public sealed record ReplicaOptions
     /// <summary>Proposals waiting for their result before more are refused with TooManyRequests.</summary>
     public int PendingProposalsMax { get; init; } = 20_000;
 
-    /// <summary>Bytes of proposals that wait at a member that does not lead, before more are refused. All of them may
-    /// go to the next leader in one frame of the peer protocol: 64 MiB, of which one request may take half.</summary>
-    public long ForwardedBytesMax { get; init; } = 32 << 20;
+    /// <summary>Bytes of proposals that wait for their result before more are rejected with TooManyRequests.</summary>
+    public long PendingBytesMax { get; init; } = 32 << 20;
+
+    /// <summary>Bytes of memory for the log, see <see cref="LogRetention"/>. One batch of proposals or one message may
+    /// exceed it.</summary>
+    public long LogMemoryBytes { get; init; } = 1L << 30;
 
     /// <summary>Committed entries that wait for being applied before proposals are refused with TooManyRequests
     ///.</summary>

@@ -8,8 +8,23 @@ public sealed partial class WatchStream
     /// then.</summary>
     const int PreviousBytesMax = 1 << 20;
 
+    /// <summary>An event in the list of one group of watchers.</summary>
+    const int MatchBytes = 48;
+
     readonly List<WatcherGroup> matched = [];
     readonly List<WatcherGroup> touched = [];
+    long pullBytesMax;
+    long matchBytes;
+
+    /// <summary>Memory that the events of the last <see cref="Pull"/> keep alive.</summary>
+    public long PulledBytes { get; private set; }
+
+    /// <summary>The size of a piece that the last <see cref="Pull"/> left because of its limit; else zero.</summary>
+    public long PostponedBytes { get; private set; }
+
+    /// <summary>One revision matches so many overlapping watchers that it cannot be delivered. The stream has to
+    /// end.</summary>
+    public bool IsOverloaded => matchBytes > limits.MatchBytesMax;
 
     /// <summary>What the next <see cref="Pull"/> finds will be in memory for this stream alone.</summary>
     public bool ReadsDisk(IEventHistory history)
@@ -29,8 +44,11 @@ public sealed partial class WatchStream
     /// <see cref="Wake"/>.
     /// </summary>
     /// <param name="history">Of the view as of the last <see cref="Take"/> or newer.</param>
-    public bool Pull(IEventHistory history, List<WatchAnswer> answers)
+    /// <param name="bytesMax">A larger piece is left for a later call, so that a stream keeps no events alive while it
+    /// waits for memory.</param>
+    public bool Pull(IEventHistory history, List<WatchAnswer> answers, long bytesMax = long.MaxValue)
     {
+        (pullBytesMax, PulledBytes, PostponedBytes, matchBytes) = (bytesMax, 0, 0, 0);
         answers.AddRange(notices);
         notices.Clear();
         if (next <= position)
@@ -100,21 +118,35 @@ public sealed partial class WatchStream
         var last = new Revision(Math.Min(position.Value, from.Value + limits.PieceRevisionsMax - 1));
         if (history.Read(from, last) is not { } changes)
             return null;
-        var (bytes, looks) = (0, 0);
+        var (bytes, looks, matchBytesBefore) = (0L, 0, matchBytes);
         foreach (var change in changes)
         {
-            foreach (var stored in change.Events)
-                bytes += Collect(stored, forCatchingUp);
+            for (var i = 0; i < change.Events.Count && !IsOverloaded; i++)
+                bytes += Collect(change.Events[i], forCatchingUp);
             looks += change.Events.Count;
-            if (bytes < limits.PieceBytesMax && looks < limits.PieceChangesMax)
+            if (bytes < limits.PieceBytesMax && looks < limits.PieceChangesMax && matchBytes < limits.MatchBytesMax / 8)
                 continue;
             last = change.Revision;
             break;
         }
+        bytes += matchBytes - matchBytesBefore;
+        if (bytes > pullBytesMax || IsOverloaded)
+            return Postpone(from, bytes);
+        PulledBytes += bytes;
         foreach (var group in touched)
             Emit(group, history, forCatchingUp, answers);
         touched.Clear();
         return last;
+    }
+
+    /// <returns>The revision before the piece.</returns>
+    Revision Postpone(Revision from, long bytes)
+    {
+        foreach (var group in touched)
+            group.Found = null;
+        touched.Clear();
+        PostponedBytes = Math.Max(PostponedBytes, bytes);
+        return new(from.Value - 1);
     }
 
     /// <summary>Gives the change to the groups that look at its key; the bytes that this will keep in memory.</summary>
@@ -133,9 +165,10 @@ public sealed partial class WatchStream
                 touched.Add(group);
             }
             group.Found.Add(new(stored, null));
+            matchBytes += MatchBytes;
             wanted = true;
         }
-        return wanted ? stored.KeyValue.Length : 0;
+        return wanted ? stored.KeyValue.Length + (stored.Previous?.Length ?? 0) : 0;
     }
 
     void Emit(WatcherGroup group, IEventHistory history, bool forCatchingUp, List<WatchAnswer> answers)

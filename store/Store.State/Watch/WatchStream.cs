@@ -9,6 +9,10 @@ public sealed record WatchLimits
     public static readonly WatchLimits Default = new();
 
     public int PieceBytesMax { get; init; } = 64 << 10;
+
+    /// <summary>Bytes for the lists of events of all watchers in one piece: see
+    /// <see cref="WatchStream.IsOverloaded"/>.</summary>
+    public long MatchBytesMax { get; init; } = long.MaxValue;
     public int PieceRevisionsMax { get; init; } = 1000;
 
     /// <summary>Changes that are looked at, also for watchers that want none of them. One revision may have a hundred

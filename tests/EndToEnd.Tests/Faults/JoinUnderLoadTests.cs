@@ -44,7 +44,7 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
     [Fact]
     public async Task One_snapshot_is_enough_also_when_more_is_written_meanwhile_than_the_log_may_keep()
     {
-        await using var cluster = await StartAsync("--memory-budget=128MiB");
+        await using var cluster = await StartAsync("--memory-budget=256MiB");
         var seed = cluster[0];
         await WriteAsync(seed, () => written < KeysBefore);
 

@@ -26,7 +26,7 @@ public sealed class ServingDuringInstallTests
             Token,
             null,
             "--snapshot-catchup-entries=1",
-            "--memory-budget=128MiB",
+            "--memory-budget=256MiB",
             "--election-timeout=2000"
         );
         var leader = await cluster.LeaderAsync(Token);

@@ -12,7 +12,7 @@ public sealed class PacedInputTests : IDisposable
         DataFrame = 0;
     static readonly SharingOptions Options = new();
 
-    readonly Admission requests = Admission.OfRequests(Options, TimeProvider.System);
+    readonly Admission requests = Admission.OfRequests(Options, 64 << 20, TimeProvider.System);
     readonly Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
     readonly ConnectedClient client;
     readonly PacedInput input;
@@ -20,7 +20,7 @@ public sealed class PacedInputTests : IDisposable
 
     public PacedInputTests()
     {
-        var clients = new Clients(requests, TimeProvider.System);
+        var clients = new Clients(requests, new(64 << 20), TimeProvider.System);
         client = new(new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) }, clients);
         input = new(pipe.Reader, client, requests);
     }

@@ -134,14 +134,13 @@ public sealed class CrowdingTests
     [Fact]
     public async Task More_connections_give_a_client_no_streams_without_end()
     {
-        const int OfConnection = 4_000;
+        const int OfConnection = 500;
         await using var store = await StoreUnderTest.StartAsync(
             Token,
-            "--memory-budget=128MiB",
+            "--memory-budget=256MiB",
             $"--max-concurrent-streams={OfConnection}"
         );
-        var most = new MemoryBudget(128 << 20).Streams;
-        Assert.InRange(most, OfConnection + 1, 2 * OfConnection - 1);
+        var most = 2 * OfConnection - 1;
         using var first = TlsClientTests.Http(null);
         using var second = TlsClientTests.Http(null);
         var request = new WatchRequest { CreateRequest = new() { Key = GuardedStore.Text("a") } }.ToByteArray();
@@ -158,7 +157,7 @@ public sealed class CrowdingTests
             StatusMapping.ToStatus(State.StoreError.TooManyRequests).Detail,
             Assert.Single(refused.Headers.GetValues("grpc-message"))
         );
-        Assert.InRange(watches.Count(watch => watch.IsCompleted), 1, 1);
+        Assert.DoesNotContain(watches[..(OfConnection + 1)], watch => watch.IsCompleted);
     }
 
     [Fact]

@@ -244,7 +244,7 @@ public sealed class SmallRequestTests
     public async Task Watchers_of_one_client_take_half_of_the_memory_budget_at_most()
     {
         const int KeyBytes = 1 << 20;
-        await using var store = await StoreUnderTest.StartAsync(Token, "--memory-budget=128MiB");
+        await using var store = await StoreUnderTest.StartAsync(Token, "--memory-budget=256MiB");
         using var channel = GrpcChannel.ForAddress(store.Url);
         using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: Token);
         var watchers = 0;

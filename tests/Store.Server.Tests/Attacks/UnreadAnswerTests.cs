@@ -113,7 +113,7 @@ public sealed class UnreadAnswerTests
             1,
             Token,
             null,
-            "--memory-budget=128MiB"
+            "--memory-budget=256MiB"
         );
         using var channel = cluster[0].NewChannel();
         List<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> unread = [];

@@ -138,7 +138,7 @@ public class FlagTests
         "invalid value \"much\" for --memory-budget: expected a size such as 512MiB or 2GiB",
         "--memory-budget=much"
     )]
-    [InlineData("--memory-budget must be at least 128MiB, not 1KiB", "--memory-budget=1KiB")]
+    [InlineData("--memory-budget must be at least 256MiB, not 1KiB", "--memory-budget=1KiB")]
     [InlineData(
         "--log-outputs: 'default' stands alone; name stderr or stdout beside files",
         "--log-outputs=default,/tmp/x"

@@ -22,46 +22,69 @@ public sealed class MemoryBudgetTests
     public void Sizes_are_read_as_people_and_Kubernetes_write_them(string text, long? bytes) =>
         Assert.Equal(bytes, FlagSyntax.Size(text));
 
-    /// <summary>The runtime lets a process have three quarters of its container's limit.</summary>
+    /// <summary>The runtime reports three quarters of a container's limit.</summary>
     [Theory]
-    [InlineData(384, 24_000, 192)]
-    [InlineData(6_144, 24_000, 3_072)]
-    [InlineData(24_000, 24_000, 1_024)]
-    [InlineData(1_000, 1_000, 500)]
-    [InlineData(60, 24_000, 128)]
-    public void The_default_is_a_share_of_the_containers_limit(long available, long machine, long budget) =>
-        Assert.Equal(budget * MiB, MemoryBudget.Of(available * MiB, machine * MiB).Bytes);
+    [InlineData(384, 512, true)]
+    [InlineData(96, 128, true)]
+    [InlineData(6_144, 8_192, true)]
+    [InlineData(24_000, 24_000, false)]
+    public void The_default_is_the_containers_limit(long heap, long budget, bool isLimit) =>
+        Assert.Equal(new(budget * MiB, isLimit), MemoryBudget.Of(heap * MiB, 24_000 * MiB));
 
     [Theory]
-    [InlineData(192)]
-    [InlineData(1_024)]
-    [InlineData(16_384)]
-    public void The_parts_are_no_more_than_the_whole(long budget)
+    [InlineData(256, true)]
+    [InlineData(512, true)]
+    [InlineData(1_024, true)]
+    [InlineData(262_144, true)]
+    [InlineData(1_024, false)]
+    [InlineData(262_144, false)]
+    public void The_shares_fit_into_the_budget_and_leave_room_for_keys(long budget, bool isLimit)
     {
-        var memory = new MemoryBudget(budget * MiB);
-        var parts =
-            memory.Values + memory.Events + memory.Blocks + 3 * memory.Memtable + memory.Answers + memory.AwaitedLog;
-        Assert.InRange(parts, memory.Bytes / 10 * 9, memory.Bytes);
+        var m = new MemoryBudget(budget * MiB, isLimit);
+        long[] heap = [m.Headroom, 2 * m.State, 2 * m.Values, m.Events, m.Log, m.Clients, m.Responses];
+        heap = [.. heap, m.Connections, m.Peers, m.Diagnostics, m.Tokens];
+        Assert.All(heap, share => Assert.True(share > 0));
+        Assert.InRange(heap.Sum() + m.Engine + m.Runtime, m.Bytes - 1, m.Bytes);
+        Assert.InRange(m.State, m.Bytes / 24, m.Bytes / 2);
+        // The previous value of the largest put counts twice.
+        Assert.True(m.Answers > 2 * 1536 * 1024 + 1024);
     }
 
     [Fact]
     public void The_flag_and_its_variables_reach_the_options()
     {
-        Assert.Equal(256 * MiB, Options(_ => null, "--memory-budget=256MiB").Memory.Bytes);
-        Assert.Equal(32 * MiB, Options(_ => null, "--memory-budget=256MiB").ReadResponseBytesMax);
-        Assert.Equal(128 * MiB, Options(name => name == "ETCD_MEMORY_BUDGET" ? "128Mi" : null).Memory.Bytes);
+        Assert.Equal(new(256 * MiB), Options(_ => null, "--memory-budget=256MiB").Memory);
+        Assert.Equal(4 * MiB, Options(_ => null, "--memory-budget=256MiB").ReadResponseBytesMax);
+        Assert.Equal(300 * MiB, Options(name => name == "ETCD_MEMORY_BUDGET" ? "300Mi" : null).Memory.Bytes);
         Assert.Equal(MemoryBudget.Default, Options(_ => null).Memory);
     }
 
-    [Fact]
-    public void A_budget_beyond_the_limit_is_refused_with_what_to_do()
+    [Theory]
+    [InlineData(
+        3_072,
+        "--memory-budget=8GiB",
+        "--memory-budget 8GiB is more than this process may use (3072MiB); lower it, or raise the"
+            + " container's memory limit"
+    )]
+    [InlineData(
+        128,
+        "--memory-budget=0",
+        "the memory limit of 128MiB is below the minimum of 256MiB; raise the container's memory limit"
+    )]
+    public void A_budget_that_cannot_be_kept_is_rejected_with_advice(long limit, string flag, string message)
     {
-        var flags = FlagValues.Parse(["--memory-budget=8GiB"], _ => null);
-        var refused = Assert.Throws<FlagException>(() => MemoryFlags.Read(flags, available: 3_072 * MiB));
-        Assert.Equal(
-            "--memory-budget 8GiB is more than this process may use (3072MiB); lower it, or raise the"
-                + " container's memory limit",
-            refused.Message
+        var flags = FlagValues.Parse([flag], _ => null);
+        Assert.Equal(message, Assert.Throws<FlagException>(() => MemoryFlags.Read(flags, new(limit * MiB))).Message);
+    }
+
+    [Fact]
+    public void Requests_that_are_too_large_for_the_budget_are_rejected_at_startup()
+    {
+        var wrong = CommandLine.Parse(["--memory-budget=256MiB", "--max-request-bytes=10485760"], _ => null);
+        Assert.Contains(
+            "lower it to 5592405",
+            Assert.IsType<CommandLine.Wrong>(wrong).Message,
+            StringComparison.Ordinal
         );
     }
 

@@ -75,7 +75,7 @@ public sealed class ClientCallTests
     [Fact]
     public async Task A_bulk_load_has_many_large_puts_in_flight_on_one_connection()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--memory-budget=192MiB");
+        await using var store = await StoreUnderTest.StartAsync(Token, "--memory-budget=256MiB");
         using var channel = GrpcChannel.ForAddress(store.Url);
         var value = ByteString.CopyFrom(new byte[1_400_000]);
         var puts = Enumerable

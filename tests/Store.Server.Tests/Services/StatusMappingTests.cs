@@ -17,6 +17,7 @@ public class StatusMappingTests
         StoreError.TokenVerifyOnly,
         StoreError.AnswerTooLarge,
         StoreError.LeaseTooLarge,
+        StoreError.StateMemoryFull,
         StoreError.TooManyDeletions,
         StoreError.TransactionTooLong,
         StoreError.PlanOutdated,

@@ -53,7 +53,7 @@ sealed class RunningSession : IAsyncDisposable
             WatchLimits.Default
         )
         {
-            Room = room ?? new(Client.Nobody, long.MaxValue),
+            Room = room ?? new(account: null),
         };
         running = Task.Run(() => session.RunAsync(ended.Token));
     }

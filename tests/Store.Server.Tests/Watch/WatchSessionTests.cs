@@ -109,7 +109,9 @@ public sealed class WatchSessionTests
     {
         const int KeyBytes = 1 << 20;
         var client = new Client("one");
-        await using (var session = new RunningSession(history.Feed, room: new(client, 8 * KeyBytes)))
+        // Watchers get half of seven eighths.
+        using var account = new ConnectionMemory(new(19 * KeyBytes), () => client, _ => { });
+        await using (var session = new RunningSession(history.Feed, room: new(account)))
         {
             await session.CreateAsync("a");
             await session.NextAsync();
@@ -118,9 +120,9 @@ public sealed class WatchSessionTests
             await SettledAsync(session.Reader);
             for (var i = 0; i < 20; i++)
                 await session.CreateAsync(new string('b', KeyBytes));
-            Assert.InRange(client.WatcherBytes, 8 * KeyBytes, 9 * KeyBytes);
+            Assert.InRange(account.Bytes, 8 * KeyBytes, 10 * KeyBytes);
         }
-        Assert.Equal(0, client.WatcherBytes);
+        Assert.Equal(0, account.Bytes);
     }
 
     /// <summary>Thousands of streams could each hold the same megabyte.</summary>

@@ -261,7 +261,7 @@ public sealed class ReplicaTests
     [Fact]
     public void A_follower_refuses_more_bytes_than_it_could_send_to_a_leader_and_takes_them_once_others_are_answered()
     {
-        static ReplicaOptions Small(ReplicaOptions options) => options with { ForwardedBytesMax = 10_000 };
+        static ReplicaOptions Small(ReplicaOptions options) => options with { PendingBytesMax = 10_000 };
         static Command Large(ulong requestId)
         {
             var put = Put(requestId, $"k{requestId}");

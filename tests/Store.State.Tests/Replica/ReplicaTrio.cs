@@ -41,12 +41,13 @@ sealed class ReplicaTrio
                 entries,
                 LogIndex.Zero
             );
+            var own = options is null ? Options(id) : options(Options(id));
             replicas[id] = new(
-                options is null ? Options(id) : options(Options(id)),
+                own,
                 start,
                 StateMachine.Open(
                     engines[id] = new(),
-                    new() { QuotaBytes = quotaBytes, ValueCacheBytes = valueCacheBytes }
+                    own.State with { QuotaBytes = quotaBytes, ValueCacheBytes = valueCacheBytes }
                 ),
                 new Random((int)id.Value)
             );
@@ -73,6 +74,9 @@ sealed class ReplicaTrio
 
     /// <summary>Members that were said to need a snapshot. None is sent.</summary>
     public HashSet<NodeId> NeedSnapshots { get; } = [];
+
+    /// <summary>Members that have asked for a flush of their engine. None is done.</summary>
+    public HashSet<NodeId> NeedFlush { get; } = [];
 
     public static ReplicaOptions Options(NodeId id) =>
         new()
@@ -144,6 +148,8 @@ sealed class ReplicaTrio
         replies.AddRange(effects.Replies);
         reads.AddRange(effects.Reads);
         NeedSnapshots.UnionWith(effects.SnapshotsNeeded);
+        if (effects.FlushEngine)
+            NeedFlush.Add(id);
         if (effects.Removed)
             Removed.Add(id);
     }

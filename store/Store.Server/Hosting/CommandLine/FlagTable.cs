@@ -119,14 +119,14 @@ static class FlagTable
             MemoryFlags.Budget,
             FlagKind.Size,
             "0",
-            "Ours: memory for caches and buffers beside the index of keys, such as 1GiB; 0 is three eighths of"
-                + " the container's limit, or up to 1GiB where there is none."
+            "Ours: memory for the whole process, such as 1GiB, and at least 256MiB. 0 is the container's limit,"
+                + " or the machine's memory where there is none."
         ),
         Number(
             "read-response-bytes-max",
             "0",
             "Ours: memory for the large answers of one client; more of them queue, and a command whose answer"
-                + " takes more is refused. 0 is an eighth of --memory-budget, 128 MiB at most."
+                + " takes more is refused. 0 is about 2 % of --memory-budget, 128 MiB at most."
         ),
         Number(
             "client-requests-max",

@@ -1,28 +1,39 @@
 namespace Store.Server;
 
-/// <summary>The flag of how much memory the member may take for its caches; etcd has none.</summary>
+/// <summary>The flags that limit the member's memory; etcd has none.</summary>
 static class MemoryFlags
 {
     public const string Budget = "memory-budget";
 
-    public static MemoryBudget Read(FlagValues flags) => Read(flags, MemoryBudget.AvailableBytes);
+    public static MemoryBudget Read(FlagValues flags) => Read(flags, MemoryBudget.Available);
 
-    internal static MemoryBudget Read(FlagValues flags, long available)
+    internal static MemoryBudget Read(FlagValues flags, MemoryBudget available)
     {
-        var bytes = flags.Size(Budget);
-        if (bytes == 0)
-            return MemoryBudget.Default;
-        if (bytes < MemoryBudget.LeastBytes)
+        var least = FlagSyntax.Size(MemoryBudget.LeastBytes);
+        if (available.Bytes < MemoryBudget.LeastBytes)
             throw new FlagException(
-                $"--{Budget} must be at least {FlagSyntax.Size(MemoryBudget.LeastBytes)}, not {flags.Text(Budget)}"
+                $"the memory limit of {available.Bytes >> 20}MiB is below the minimum of {least}; raise the"
+                    + " container's memory limit"
             );
-        return bytes <= available
-            ? new(bytes)
-            : throw new FlagException(
-                $"--{Budget} {flags.Text(Budget)} is more than this process may use ({available >> 20}MiB);"
+        var bytes = flags.Size(Budget);
+        if (bytes is not 0 and < MemoryBudget.LeastBytes)
+            throw new FlagException($"--{Budget} must be at least {least}, not {flags.Text(Budget)}");
+        if (bytes > available.Bytes)
+            throw new FlagException(
+                $"--{Budget} {flags.Text(Budget)} is more than this process may use ({available.Bytes >> 20}MiB);"
                     + " lower it, or raise the container's memory limit"
             );
+        return bytes == 0 ? available : new(bytes);
     }
+
+    /// <exception cref="FlagException">Requests of that size do not fit into the budget.</exception>
+    public static int Fitting(int requestBytesMax, MemoryBudget memory) =>
+        requestBytesMax <= memory.RequestBytes
+            ? requestBytesMax
+            : throw new FlagException(
+                $"--max-request-bytes {requestBytesMax} is too large for {memory.Bytes >> 20}MiB of memory; lower it"
+                    + $" to {memory.RequestBytes}, or raise the memory limit"
+            );
 
     /// <summary>Less than one large request would refuse what every client may do.</summary>
     public static long Answers(FlagValues flags, MemoryBudget memory) =>

@@ -83,7 +83,7 @@ static class ServerOptionsReader
             SnapshotCatchUpEntries = flags.Number("snapshot-catchup-entries", 0, int.MaxValue),
             QuotaBytes = quota == 0 ? ServerOptions.QuotaDefaultBytes : quota,
             TxnOperationsMax = flags.Number("max-txn-ops", 1, int.MaxValue),
-            RequestBytesMax = RequestBytes(flags),
+            RequestBytesMax = MemoryFlags.Fitting(RequestBytes(flags), memory),
             StreamsPerConnectionMax = flags.Number("max-concurrent-streams") is > 0 and var streams
                 ? (int)Math.Min(streams, int.MaxValue)
                 : ServerOptions.StreamsPerConnectionDefault,

@@ -45,10 +45,7 @@ sealed class ClientServer : IAsyncDisposable
     )
     {
         var builder = NewBuilder(logging);
-        var sharing = new Sharing(options.Sharing, options.ReadResponseBytesMax, TimeProvider.System)
-        {
-            StreamsMax = Math.Max(options.StreamsPerConnectionMax, options.Memory.Streams),
-        };
+        var sharing = new Sharing(options.Sharing, options.Memory, options.ReadResponseBytesMax, TimeProvider.System);
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, sharing));
         AddServices(builder.Services, options, member, sharing);
         var application = builder.Build();
@@ -144,7 +141,7 @@ sealed class ClientServer : IAsyncDisposable
         limits.Http2.InitialStreamWindowSize = UnaryEndpoint.ShortMessageBytes;
         limits.Http2.KeepAlivePingDelay = options.KeepAliveInterval;
         limits.Http2.KeepAlivePingTimeout = options.KeepAliveTimeout;
-        var clients = new Clients(sharing.Requests, TimeProvider.System);
+        var clients = new Clients(sharing.Requests, sharing.Clients, TimeProvider.System);
         Listener Open(Listener listener) => options.ServesProfiles ? listener.WithDebugPages() : listener;
         foreach (var port in ports.Clients)
             Listen(kestrel, port, tls, ports.Http is [] ? Open(Listener.Clients) : Listener.GrpcClients, clients);
@@ -202,7 +199,12 @@ sealed class ClientServer : IAsyncDisposable
         );
         ITokens tokens = options.AuthTokens is { Key: { } key, SignedTimeToLive: var life }
             ? new JsonWebTokens(member.Loop, key, life, TimeProvider.System)
-            : new SimpleTokens(member.Loop, options.AuthTokens.SimpleTimeToLive, TimeProvider.System);
+            : new SimpleTokens(
+                member.Loop,
+                options.AuthTokens.SimpleTimeToLive,
+                options.Memory.Tokens,
+                TimeProvider.System
+            );
         services.AddSingleton(tokens);
         services.AddSingleton(
             new AccessControl(

@@ -33,6 +33,17 @@ static class ReplicaMetrics
         Gauge("etcd_server_proposals_applied_total", "The total number of consensus proposals applied.", () =>
             (long)loop.View.Applied.Value
         );
+        Gauge("storecluster_memory_budget_bytes", "Memory that the member may use in total.", () =>
+            options.Memory.Bytes
+        );
+        Gauge("storecluster_memory_state_bytes", "Estimated memory of the key index, leases, users and roles.", () =>
+            loop.View.ResidentBytes
+        );
+        Gauge(
+            "storecluster_memory_state_limit_bytes",
+            "Limit for storecluster_memory_state_bytes. New keys and leases are rejected at seven eighths of it.",
+            () => options.Memory.State
+        );
         Gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.", () =>
             options.QuotaBytes
         );

@@ -160,7 +160,7 @@ public sealed partial class HistoryStreams
             throw GoesPastKubernetes;
         if (plan.IsOutdated)
             throw StatusMapping.ToException(StoreError.PlanOutdated);
-        if (plan.Bytes > sharing.Memory.Budget || !DeletionRoom.Holds(plan.Totals.Deleted))
+        if (plan.Bytes > sharing.Memory.Budget || plan.Totals.Deleted > options.Memory.DeletedKeys)
             throw TooMuch(plan.Bytes);
         await read.Memory.HoldAsync(plan.Bytes, read.Ended);
         var http = context.GetHttpContext();

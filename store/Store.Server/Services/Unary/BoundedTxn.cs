@@ -9,8 +9,20 @@ sealed class BoundedTxn(UnaryMethod inner, int operationsMax) : UnaryMethod(inne
 {
     public const string TxnPath = "/etcdserverpb.KV/Txn";
 
-    public override ValueTask<Answer> CallAsync(ReadOnlySequence<byte> message, Caller caller) =>
-        TxnParts.Exceed(message, TxnParts.Most(operationsMax))
-            ? new(StoreError.TooManyOperations)
+    /// <summary>The objects of a parsed comparison or operation, and of its response.</summary>
+    const int PartBytes = 320;
+
+    /// <summary>So many are covered by what every call is charged.</summary>
+    const int FreeParts = 8;
+
+    public override ValueTask<Answer> CallAsync(ReadOnlySequence<byte> message, Caller caller)
+    {
+        var most = TxnParts.Most(operationsMax);
+        var parts = TxnParts.Count(message, most);
+        if (parts > most)
+            return new(StoreError.TooManyOperations);
+        return parts > FreeParts && caller.Request?.TryHold(parts * PartBytes) == false
+            ? new(StoreError.TooManyRequests)
             : inner.CallAsync(message, caller);
+    }
 }

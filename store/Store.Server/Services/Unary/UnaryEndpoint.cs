@@ -68,25 +68,7 @@ sealed class UnaryEndpoint(
         }
         if (!methods.TryGetValue(request.Path.Value!, out var method))
             return StreamRequests.ServeAsync(http, next, isOpen: !loop.View.Auth.Enabled, messageBytesMax, sharing);
-        return method.WaitsForOthers ? ServeWaitingAsync(http, method) : ServeAsync(http, method);
-    }
-
-    async Task ServeWaitingAsync(HttpContext http, UnaryMethod method)
-    {
-        var client = ConnectedClient.Of(http);
-        if (!client.TryStay(sharing.StreamsMax))
-        {
-            Refuse(http, StatusMapping.ToStatus(State.StoreError.TooManyRequests));
-            return;
-        }
-        try
-        {
-            await ServeAsync(http, method);
-        }
-        finally
-        {
-            client.Leave();
-        }
+        return ServeAsync(http, method);
     }
 
     /// <summary>As Grpc.AspNetCore sees it, which takes the type in any case: else it would serve what nobody here
@@ -119,6 +101,7 @@ sealed class UnaryEndpoint(
         var code = StatusCode.OK;
         try
         {
+            request.Memory = connected?.Memory;
             code = await AnswerAsync(http, method, request);
         }
         catch (Exception exception)
@@ -153,12 +136,16 @@ sealed class UnaryEndpoint(
         }
 
         span.End(code, request);
+        request.ReleaseMemory();
         request.End();
     }
 
     async ValueTask<StatusCode> AnswerAsync(HttpContext http, UnaryMethod method, RunningRequest request)
     {
-        var (answer, problem) = await CallAsync(http, method, request);
+        var use = method.WaitsForOthers ? MemoryUse.Lasting : MemoryUse.Request;
+        var (answer, problem) = request.TryHold(ConnectionMemory.CallBytes, use)
+            ? await CallAsync(http, method, request)
+            : (State.StoreError.TooManyRequests, null);
         request.Enter(RequestSteps.Sending);
         if (problem is null && answer.Failed)
             problem = answer.Status;
@@ -214,6 +201,8 @@ sealed class UnaryEndpoint(
                     var waitsForLeader = !loop.HasLeader;
                     if (problem is null && !method.WaitsForOthers && !TryEnter(http, request.Client, message.Length))
                         problem = await WaitAsync(http, request, message.Length);
+                    // Longer messages are bounded by their turns, or by the memory for their arrival.
+                    request.Hold(method.WaitsForOthers ? message.Length : Math.Min(message.Length, ShortMessageBytes));
                     if (problem is null)
                         problem = Begin(http, method, message, request, out call);
 
@@ -315,7 +304,7 @@ sealed class UnaryEndpoint(
         );
 
     /// <summary>In requests: a long one is as much work as several.</summary>
-    static long CostOf(long bytes) => 1 + (bytes >> 14);
+    static long CostOf(long bytes) => 1 + bytes / Admission.RequestUnitBytes;
 
     /// <summary>A request that has not come whole. It is given up when that takes too long.</summary>
     sealed class Arrival(HttpContext http, TimeSpan patience) : IDisposable

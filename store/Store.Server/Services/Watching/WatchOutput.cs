@@ -27,6 +27,9 @@ sealed class WatchOutput(
     /// the same megabyte for it.</summary>
     public const int SmallEventBytes = 64 << 10;
 
+    /// <summary>The events of one turn take memory as well if they are more than this together.</summary>
+    public const int SmallPieceBytes = 2 * SmallEventBytes;
+
     static readonly GrpcMetrics? Messages = GrpcMetrics.Of("/etcdserverpb.Watch/Watch");
 
     readonly WatchFrames frames = new(identity);
@@ -48,9 +51,13 @@ sealed class WatchOutput(
 
     /// <summary>Empties the answers. False when the client is gone.</summary>
     /// <exception cref="NotTakenException">It has not taken a large event, and others wait for the memory.</exception>
-    public async ValueTask<bool> WriteAsync(List<WatchAnswer> answers, CancellationToken cancellationToken)
+    public async ValueTask<bool> WriteAsync(
+        List<WatchAnswer> answers,
+        long eventBytes,
+        CancellationToken cancellationToken
+    )
     {
-        if (HoldsMemory && !answers.Exists(HasLarge))
+        if (HoldsMemory && eventBytes <= SmallPieceBytes && !answers.Exists(HasLarge))
             Release();
         var raft = status();
         for (var i = 0; i < answers.Count; i++)
@@ -85,7 +92,7 @@ sealed class WatchOutput(
     }
 
     /// <summary>Twice: there is the event, and its copy in the response.</summary>
-    async Task HoldAsync(int eventBytes, CancellationToken cancellationToken)
+    public async Task HoldAsync(long eventBytes, CancellationToken cancellationToken)
     {
         held = await memory.EnterAsync(cancellationToken, 2L * eventBytes);
         HoldsMemory = true;
@@ -160,7 +167,7 @@ sealed class WatchOutput(
         }
         var flush = body.WriteAsync(frames.Written, cancellationToken);
         // The pipe has copied the bytes when the call returns; what is waited for is room for more.
-        frames.Clear();
+        frames.Dispose();
         var result = await flush;
         return !result.IsCompleted && !result.IsCanceled;
     }

@@ -35,13 +35,16 @@ public sealed class WatchService(
             OutputOf(http),
             time,
             options.WatchProgressInterval,
-            WatchLimits.Default,
+            WatchLimits.Default with
+            {
+                MatchBytesMax = options.Memory.Responses,
+            },
             () => client.Authorization.IsValid
         )
         {
             Turns = sharing.TurnsOf(http),
             TurnsOnDisk = sharing.PastEventsOf(http),
-            Room = new(ConnectedClient.Of(http), options.Memory.Watchers),
+            Room = new(ConnectionMemory.Of(http)),
         };
         var receiving = ReceiveAsync(session, requestStream, context, client);
         try

@@ -92,6 +92,8 @@ sealed class WatchSession : IDisposable
         using var _ = cancellationToken.UnsafeRegister(static state => ((WakeSignal)state!).Set(), wake);
         while (!cancellationToken.IsCancellationRequested)
         {
+            if (!await Room.WaitForReaderAsync(cancellationToken))
+                return;
             var turns = Turns;
             if (readsDisk)
             {
@@ -100,12 +102,16 @@ sealed class WatchSession : IDisposable
                 await output.HoldAsync(cancellationToken);
                 turns = TurnsOnDisk;
             }
+            else if (stream.PostponedBytes > 0)
+                await output.HoldAsync(stream.PostponedBytes, cancellationToken);
             bool more;
             using (await turns.EnterAsync(cancellationToken))
                 more = Turn();
+            if (stream.IsOverloaded)
+                throw StatusMapping.ToException(StoreError.TooManyRequests);
             if (answers.Count == 0)
                 output.Release();
-            else if (!mayHear() || !await output.WriteAsync(answers, cancellationToken))
+            else if (!mayHear() || !await output.WriteAsync(answers, stream.PulledBytes, cancellationToken))
                 return;
             if (!more)
                 await wake.WaitAsync();
@@ -146,7 +152,7 @@ sealed class WatchSession : IDisposable
         readsDisk = !output.HoldsMemory && stream.ReadsDisk(history);
         if (readsDisk)
             return true;
-        var more = stream.Pull(history, answers);
+        var more = stream.Pull(history, answers, output.HoldsMemory ? long.MaxValue : WatchOutput.SmallPieceBytes);
         readsDisk = more && stream.ReadsDisk(history);
         return more || inbox.Reader.TryPeek(out _);
     }

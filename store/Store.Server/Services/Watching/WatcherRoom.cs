@@ -1,23 +1,28 @@
 namespace Store.Server;
 
-/// <summary>What one stream's watchers take of the memory that their client may have for all of its watchers.</summary>
-sealed class WatcherRoom(Client client, long bytesMax)
+/// <summary>Charges one stream's watchers to its client.</summary>
+/// <param name="account">Null: there is no limit.</param>
+sealed class WatcherRoom(ConnectionMemory? account)
 {
     long counted;
 
     /// <summary>The client gets no further watchers.</summary>
-    public bool IsFull => client.WatcherBytes >= bytesMax;
+    public bool IsFull => account?.HasRoom(MemoryUse.Lasting) == false;
 
-    /// <summary>So much more of its requests waits. While a client does not read its answers they become no
+    /// <summary>Charges requests that wait. While a client does not read its responses they do not become
     /// watchers.</summary>
-    public void Wait(long bytes) => client.Watch(bytes);
+    public void Wait(long bytes) => account?.Add(bytes);
 
     /// <param name="bytes">Of the stream's watchers now.</param>
     public void Count(long bytes)
     {
         if (bytes == counted)
             return;
-        client.Watch(bytes - counted);
+        account?.Add(bytes - counted);
         counted = bytes;
     }
+
+    /// <summary>Waits while too many of the client's responses are unread. False if its connection is closed.</summary>
+    public ValueTask<bool> WaitForReaderAsync(CancellationToken cancellationToken) =>
+        account?.WaitForRoomAsync(TimeSpan.MaxValue, cancellationToken) ?? new(true);
 }

@@ -1,0 +1,121 @@
+using System.Buffers;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+
+namespace Store.Server;
+
+/// <summary>One connection's account in <see cref="ClientMemory"/>. It is also the pool from which Kestrel takes the
+/// buffers of the connection's streams. Thread-safe.</summary>
+/// <param name="client">Returns the client that the connection belongs to; it changes with authentication.</param>
+/// <param name="abort">Closes the connection.</param>
+sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Action<ConnectionAbortedException> abort)
+    : MemoryPool<byte>,
+        IMemoryPoolFeature
+{
+    /// <summary>The objects of one call, in Kestrel and here.</summary>
+    public const int CallBytes = 8 << 10;
+
+    /// <summary>Smaller changes are not reported, so that a steady flow of small requests takes no lock.</summary>
+    const int StepBytes = 32 << 10;
+
+    static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
+    static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+
+    long objectBytes;
+    long bufferBytes;
+    long reported;
+    volatile bool isClosed;
+
+    public Client Client => client();
+
+    public long Bytes => Volatile.Read(ref objectBytes) + Volatile.Read(ref bufferBytes);
+
+    public MemoryPool<byte> MemoryPool => this;
+
+    /// <summary>A pipe would take larger buffers from elsewhere, where they are not counted.</summary>
+    public override int MaxBufferSize => int.MaxValue;
+
+    /// <summary>Null on listeners without clients: metrics and debugging.</summary>
+    public static ConnectionMemory? Of(HttpContext http) => http.Features.Get<ConnectedClient>()?.Memory;
+
+    public override IMemoryOwner<byte> Rent(int minBufferSize = -1) => all.Blocks.Rent(minBufferSize, this);
+
+    public bool HasRoom(MemoryUse use) => all.HasRoom(Client, use);
+
+    /// <returns>False if the client holds its share already. Otherwise the caller gives the bytes back with
+    /// <see cref="Add"/>.</returns>
+    public bool TryAdd(long added, MemoryUse use)
+    {
+        if (!HasRoom(use))
+        {
+            AdmissionMetrics.RejectedForMemory.Add();
+            return false;
+        }
+        Add(added);
+        return true;
+    }
+
+    /// <param name="added">Negative for memory that is released.</param>
+    public void Add(long added)
+    {
+        Interlocked.Add(ref objectBytes, added);
+        ReportIfChanged();
+    }
+
+    /// <summary>The same for buffers.</summary>
+    public void AddBuffer(long added)
+    {
+        Interlocked.Add(ref bufferBytes, added);
+        ReportIfChanged();
+    }
+
+    void ReportIfChanged()
+    {
+        if (Math.Abs(Bytes - Volatile.Read(ref reported)) >= StepBytes && !isClosed)
+            all.Update(this);
+    }
+
+    /// <summary>A connection whose client reads its responses always makes progress.</summary>
+    bool MayRespond => Volatile.Read(ref bufferBytes) < StepBytes || HasRoom(MemoryUse.Response);
+
+    /// <summary>Waits until the client has read enough of its responses for another one to be produced.</summary>
+    /// <returns>False after the timeout, or when the connection is closed.</returns>
+    public ValueTask<bool> WaitForRoomAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        MayRespond ? new(true) : new(PollAsync(timeout, cancellationToken));
+
+    /// <summary>Room appears when any client releases memory. Polling keeps that path free of notifications.</summary>
+    async Task<bool> PollAsync(TimeSpan left, CancellationToken cancellationToken)
+    {
+        for (var pause = FirstPause; !MayRespond; pause = pause < LongestPause ? pause * 1.5 : pause)
+        {
+            if (isClosed || left <= TimeSpan.Zero)
+                return false;
+            await Task.Delay(pause, cancellationToken);
+            left -= pause;
+        }
+        return true;
+    }
+
+    /// <summary>The balance that <see cref="ClientMemory"/> counts from now on.</summary>
+    internal long Report()
+    {
+        var balance = isClosed ? 0 : Bytes;
+        Volatile.Write(ref reported, balance);
+        return balance;
+    }
+
+    /// <summary>Closes the connection on another thread: the caller may hold Kestrel's locks.</summary>
+    internal void Abort()
+    {
+        isClosed = true;
+        ThreadPool.QueueUserWorkItem(_ => abort(new("the client holds too much of the member's memory")));
+    }
+
+    /// <summary>The connection has ended. Buffers that Kestrel never returns must not count forever.</summary>
+    protected override void Dispose(bool disposing)
+    {
+        isClosed = true;
+        all.Update(this);
+    }
+}

@@ -1,0 +1,102 @@
+using System.Runtime.Versioning;
+using Google.Protobuf;
+using Grpc.Core;
+using LocalCluster;
+using Store.Protocol;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+
+namespace EndToEnd.Tests;
+
+/// <summary>Request patterns that once took a single member past its container's limit.</summary>
+[UnsupportedOSPlatform("windows")]
+public sealed class MemoryLimitTests
+{
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public Task Compacting_one_revision_at_a_time_takes_constant_memory() => SurviveAsync([], async kv =>
+        {
+            const int Revisions = 4_000;
+            var put = new PutRequest { Key = ByteString.CopyFromUtf8("key") };
+            await Parallel.ForAsync(0, Revisions, Concurrently(32), async (_, token) =>
+                await kv.PutAsync(put, cancellationToken: token)
+            );
+            for (var revision = 2; revision <= Revisions; revision++)
+                await kv.CompactAsync(new() { Revision = revision }, cancellationToken: Token);
+        });
+
+    [Fact]
+    public Task Writes_that_a_full_quota_rejects_do_not_pile_up_in_the_log() =>
+        SurviveAsync(["--quota-backend-bytes=500000"], async kv =>
+        {
+            var put = new PutRequest
+            {
+                Key = ByteString.CopyFromUtf8("key"),
+                Value = ByteString.CopyFrom(new byte[1_000_000]),
+            };
+            await Parallel.ForAsync(0, 300, Concurrently(4), async (_, token) =>
+            {
+                var error = await Assert.ThrowsAsync<RpcException>(async () =>
+                    await kv.PutAsync(put, cancellationToken: token)
+                );
+                Assert.Equal("etcdserver: mvcc: database space exceeded", error.Status.Detail);
+            });
+        });
+
+    [Fact]
+    public Task Keys_beyond_their_share_of_memory_are_rejected_until_others_are_deleted() =>
+        SurviveAsync([], async kv =>
+        {
+            static PutRequest Put(int n) => new() { Key = ByteString.CopyFromUtf8($"{n}".PadRight(500_000, 'k')) };
+            var error = await Assert.ThrowsAsync<RpcException>(async () =>
+            {
+                for (var n = 0; n < 1_000; n++)
+                    await kv.PutAsync(Put(n), cancellationToken: Token);
+            });
+            Assert.Equal(StatusCode.ResourceExhausted, error.StatusCode);
+            Assert.Contains("delete keys and compact", error.Status.Detail, StringComparison.Ordinal);
+
+            var all = new DeleteRangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
+            var deleted = await kv.DeleteRangeAsync(all, cancellationToken: Token);
+            var compaction = new CompactionRequest { Revision = deleted.Header.Revision, Physical = true };
+            await kv.CompactAsync(compaction, cancellationToken: Token);
+            await kv.PutAsync(Put(0), cancellationToken: Token);
+        });
+
+    [Fact]
+    public async Task A_limit_below_the_minimum_is_rejected_at_startup()
+    {
+        using var cgroup = new MemoryCgroup(128);
+        await using var cluster = LoopbackCluster.Create(Product.Store, 1);
+        cgroup.Contain(cluster[0]);
+        cluster[0].Start();
+        await cluster[0].WaitForExitAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal((int)ExitCode.InvalidConfiguration, cluster[0].ExitCode);
+        Assert.Contains("128MiB is below the minimum of 256MiB", cluster[0].Log(), StringComparison.Ordinal);
+    }
+
+    /// <summary>Runs the load against a member in 256 MiB, which then has to recover from a crash there.</summary>
+    static async Task SurviveAsync(string[] flags, Func<KV.KVClient, Task> load)
+    {
+        using var cgroup = new MemoryCgroup(256);
+        await using var cluster = LoopbackCluster.Create(
+            Product.Store,
+            1,
+            folder: null,
+            ["--unsafe-no-fsync", .. flags]
+        );
+        var member = cluster[0];
+        cgroup.Contain(member);
+        member.Start();
+        await member.WaitUntilReadyAsync(Token);
+        await load(new(member.Channel));
+        member.Kill();
+        member.Start();
+        await member.WaitUntilReadyAsync(Token);
+        Assert.Equal(0, cgroup.Kills);
+    }
+
+    static ParallelOptions Concurrently(int calls) =>
+        new() { MaxDegreeOfParallelism = calls, CancellationToken = Token };
+}

@@ -1,0 +1,63 @@
+using Xunit;
+
+namespace Store.Server.Tests;
+
+public sealed class ClientMemoryTests
+{
+    const int MiB = 1 << 20;
+
+    readonly ClientMemory memory = new(16 * MiB);
+
+    [Fact]
+    public void Any_number_of_greedy_clients_leaves_room_for_a_modest_one()
+    {
+        var greedy = Enumerable.Range(0, 10).Select(_ => Connect(new("greedy"))).ToList();
+        while (greedy.Count(connection => connection.TryAdd(64 << 10, MemoryUse.Request)) > 0) { }
+        Assert.InRange(memory.Bytes, 12 * MiB, 15 * MiB);
+        Assert.True(Connect(new("modest")).TryAdd(ConnectionMemory.CallBytes, MemoryUse.Lasting));
+    }
+
+    [Fact]
+    public void A_client_that_is_full_of_watchers_can_still_send_requests()
+    {
+        var connection = Connect(new("watcher"));
+        while (connection.TryAdd(64 << 10, MemoryUse.Lasting)) { }
+        Assert.True(connection.HasRoom(MemoryUse.Request));
+    }
+
+    [Fact]
+    public async Task Beyond_the_limit_the_largest_connection_of_the_largest_client_is_closed()
+    {
+        var (greedy, closed) = (new Client("greedy"), new TaskCompletionSource());
+        Connect(new("other")).Add(6 * MiB);
+        Connect(greedy, closed.SetResult).Add(5 * MiB);
+        Connect(greedy).Add(3 * MiB);
+        Connect(greedy).Add(3 * MiB);
+        await closed.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        Assert.Equal((12 * MiB, 6 * MiB), (memory.Bytes, greedy.HeldBytes));
+    }
+
+    [Fact]
+    public async Task Responses_wait_until_earlier_ones_are_read()
+    {
+        var connection = Connect(new("slow"));
+        var unread = connection.Rent(13 * MiB);
+        var room = connection.WaitForRoomAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        Assert.False(room.IsCompleted);
+        unread.Dispose();
+        Assert.True(await room);
+    }
+
+    [Fact]
+    public void Buffers_of_a_closed_connection_no_longer_count()
+    {
+        var connection = Connect(new("gone"));
+        var buffer = connection.Rent(MiB);
+        connection.Dispose();
+        Assert.Equal(0, memory.Bytes);
+        buffer.Dispose();
+        Assert.Equal(0, memory.Bytes);
+    }
+
+    ConnectionMemory Connect(Client client, Action? closed = null) => new(memory, () => client, _ => closed?.Invoke());
+}
