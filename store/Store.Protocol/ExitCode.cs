@@ -35,4 +35,7 @@ public enum ExitCode
 
     /// <summary>Any other failed read or write, including a read-only file system.</summary>
     IOError = 16,
+
+    /// <summary>An unexpected exception, which is a bug (EX_SOFTWARE of sysexits.h).</summary>
+    InternalError = 70,
 }

@@ -133,7 +133,9 @@ sealed class CommandArguments(
         if (!known.Contains(name))
             throw new FlagException($"unknown flag --{flag}; see {command} --help");
         value ??= booleans.Contains(name) ? "true" : next();
-        flags[name] = value ?? throw new FlagException($"--{flag} needs a value");
+        if (value is null || (value.Length == 0 && name is "data-dir" or "output-dir"))
+            throw new FlagException($"--{flag} needs a value");
+        flags[name] = value;
         inOrder.Add((name, value));
     }
 }

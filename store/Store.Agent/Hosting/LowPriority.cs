@@ -15,6 +15,9 @@ static class LowPriority
     /// that is busy for hours.</summary>
     const int Niceness = 10;
 
+    /// <summary>Missing in a chroot without /proc.</summary>
+    const string Threads = "/proc/self/task";
+
     static int awaited;
 
     /// <summary>Until it is disposed of, somebody waits for an answer.</summary>
@@ -34,9 +37,9 @@ static class LowPriority
     public static void Take(bool leavesAtOnce)
     {
         leavesAtOnce &= Environment.IsPrivilegedProcess && Volatile.Read(ref awaited) == 0;
-        foreach (var folder in Directory.GetDirectories("/proc/self/task"))
+        foreach (var directory in Directory.Exists(Threads) ? Directory.GetDirectories(Threads) : [])
         {
-            var thread = int.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture);
+            var thread = int.Parse(Path.GetFileName(directory), CultureInfo.InvariantCulture);
             _ = LibC.SetPriority(LibC.PriorityOfThread, thread, Niceness);
             _ = LibC.SetPolicy(thread, leavesAtOnce ? LibC.IdlePolicy : LibC.OrdinaryPolicy, 0);
         }

@@ -1,9 +1,9 @@
 using System.Globalization;
+using Store.Storage;
 
 namespace Store.Agent;
 
-/// <summary>Is calculated before a restore begins: a disk that runs full on the way has cost the time, and says
-/// less.</summary>
+/// <summary>Checks free space before a restore begins, so that it does not fail halfway on a full disk.</summary>
 public static class RestoreSpace
 {
     /// <param name="dataDirectory">Takes the restored state.</param>
@@ -12,10 +12,10 @@ public static class RestoreSpace
     /// <exception cref="BackupException">Full: it does not fit.</exception>
     public static void Require(string dataDirectory, string? scratch, long bytes)
     {
-        var (state, disk) = (StateBytes(bytes), DiskOf(dataDirectory));
+        var (state, disk) = (StateBytes(bytes), Volume.Of(dataDirectory));
         if (scratch is null)
             Require(disk, state, bytes);
-        else if (DiskOf(scratch) is var other && other.Name == disk.Name)
+        else if (Volume.Of(scratch) is var other && other.IsSameAs(disk))
             Require(disk, bytes + state, bytes);
         else
         {
@@ -28,23 +28,14 @@ public static class RestoreSpace
     /// tightly. What cannot be known is left to the disk.</summary>
     static long StateBytes(long snapshotBytes) => snapshotBytes / 2 + (64 << 20);
 
-    static void Require(DriveInfo disk, long needed, long snapshot)
+    static void Require(Volume disk, long needed, long snapshot)
     {
-        if (disk.AvailableFreeSpace is var free && free < needed)
+        if (disk.FreeBytes is var free && free < needed)
             throw new BackupException(
                 BackupFailure.Full,
-                $"{disk.Name}: a restore of {MiB(snapshot)} needs {MiB(needed)} here, and {MiB(free)} are"
+                $"{disk.Directory}: a restore of {MiB(snapshot)} needs {MiB(needed)} here, and {MiB(free)} are"
                     + $" free; use a volume that is {MiB(needed - free)} larger at least"
             );
-    }
-
-    static DriveInfo DiskOf(string path)
-    {
-        var full = Path.GetFullPath(path) + "/";
-        return DriveInfo
-            .GetDrives()
-            .Where(disk => full.StartsWith(disk.Name.TrimEnd('/') + "/", StringComparison.Ordinal))
-            .MaxBy(disk => disk.Name.Length)!;
     }
 
     static string MiB(long bytes) =>

@@ -25,9 +25,10 @@ sealed class ScratchFile : IDisposable
     public ScratchFile(ScratchSpace scratch, string name, long bytes, long together = 0)
     {
         Path = scratch.PathOf(name);
-        // Not all containers may do so; then it is on the disk.
+        // A file in memory is opened through /proc, which a chroot may lack, and some containers deny memfd_create.
         if (
             Math.Max(bytes, together) > MemoryBytesMax
+            || !Directory.Exists("/proc/self/fd")
             || (descriptor = LibC.CreateInMemory(System.IO.Path.GetFileName(name), LibC.CloseOnExecute)) < 0
         )
         {

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Store.Storage;
 
 namespace Store.Server;
 
@@ -115,10 +115,5 @@ public sealed record MemoryBudget(long Bytes, bool IsLimit = true)
     /// <summary>So many MiB of the smallest heap, and a part of what a larger heap has beyond that.</summary>
     long Share(long leastMiB, int divisor) => leastMiB * MiB + (Heap - 160 * MiB) / divisor;
 
-    static long MachineBytes()
-    {
-        const string Total = "MemTotal:";
-        var line = File.ReadLines("/proc/meminfo").First(line => line.StartsWith(Total, StringComparison.Ordinal));
-        return long.Parse(line.AsSpan()[Total.Length..^"kB".Length], CultureInfo.InvariantCulture) * 1024;
-    }
+    static long MachineBytes() => LibC.SystemValue(LibC.PhysicalPages) * Environment.SystemPageSize;
 }

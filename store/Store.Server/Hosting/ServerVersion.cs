@@ -38,6 +38,7 @@ public static class ServerVersion
             Go Version: none, .NET {Environment.Version}
             Go OS/Arch: linux/{GoArchitecture}
             Store Version: {Own}
+            Runtime: {RuntimeInformation.FrameworkDescription}
             """;
 
     static string GoArchitecture =>

@@ -34,7 +34,7 @@ static class NodeOptions
         };
 
     static long LogVolumeBytes(ServerOptions options) =>
-        new DriveInfo(Path.GetFullPath(options.WalDirectory ?? options.DataDirectory)).TotalSize;
+        Volume.Of(options.WalDirectory ?? options.DataDirectory).TotalBytes;
 
     public static StateOptions State(ServerOptions options) =>
         new()

@@ -40,7 +40,7 @@ static class SavedPieces
         using var file = new FileStream(draft, FileMode.Create, FileAccess.Write, FileShare.Read, Disk.CallBytesMax);
         Span<byte> header = stackalloc byte[HeaderBytes];
         var unsynced = 0L;
-        var free = new DriveInfo(Path.GetFullPath(draft)).AvailableFreeSpace;
+        var free = Volume.Of(draft).FreeBytes;
         foreach (var piece in pieces)
         {
             BinaryPrimitives.WriteInt32LittleEndian(header, piece.Length);

@@ -32,6 +32,38 @@ static partial class LibC
     [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
     internal static partial int Close(int file);
 
+    /// <summary>struct statfs, which has this layout on x86-64 and arm64.</summary>
+    [StructLayout(LayoutKind.Sequential, Size = 120)]
+    internal readonly record struct FileSystemStatus(
+        long Type,
+        long BlockBytes,
+        ulong Blocks,
+        ulong FreeBlocks,
+        ulong AvailableBlocks,
+        ulong Inodes,
+        ulong FreeInodes,
+        long Id,
+        long NameBytesMax,
+        long FragmentBytes
+    );
+
+    [LibraryImport("libc", EntryPoint = "statfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial int StatFileSystem(string path, out FileSystemStatus status);
+
+    /// <summary>_SC_PHYS_PAGES.</summary>
+    internal const int PhysicalPages = 85;
+
+    [LibraryImport("libc", EntryPoint = "sysconf")]
+    internal static partial long SystemValue(int name);
+
+    /// <summary>RLIMIT_NOFILE and RLIMIT_AS.</summary>
+    internal const int OpenFilesLimit = 7,
+        AddressSpaceLimit = 9;
+
+    /// <param name="limits">Receives the soft and the hard limit; <see cref="ulong.MaxValue"/> is unlimited.</param>
+    [LibraryImport("libc", EntryPoint = "getrlimit")]
+    internal static partial int GetLimit(int resource, Span<ulong> limits);
+
     internal const int AlreadyExists = 17;
 
     [LibraryImport("libc", EntryPoint = "link", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Store.Server;
 
 namespace Store;
@@ -16,13 +17,9 @@ static class EtcdPrograms
     public static string VersionOf(string name) =>
         $"{name} version: {ServerVersion.Etcd}\nAPI version: {string.Join('.', ServerVersion.Etcd.Split('.').Take(2))}";
 
-    /// <summary>The link's name, where there is one: .NET tells the program's own.</summary>
-    static string Called
-    {
-        get
-        {
-            const string file = "/proc/self/cmdline";
-            return File.Exists(file) ? File.ReadAllText(file).Split('\0')[0] : "";
-        }
-    }
+    /// <summary>argv[0] as the C library recorded it. .NET reports the target of a link, not its name.</summary>
+    static string Called =>
+        NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "program_invocation_name", out var name)
+            ? Marshal.PtrToStringUTF8(Marshal.ReadIntPtr(name)) ?? ""
+            : "";
 }

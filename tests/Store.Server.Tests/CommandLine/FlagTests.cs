@@ -484,6 +484,7 @@ public class FlagTests
         var text = Assert.IsType<CommandLine.Print>(CommandLine.Parse([argument], _ => null)).Text;
         Assert.Matches(@"^etcd Version: 3\.7\.\d+\n", text);
         Assert.Contains("\nStore Version: ", text, StringComparison.Ordinal);
+        Assert.EndsWith($"\nRuntime: .NET {Environment.Version}", text, StringComparison.Ordinal);
     }
 
     [Theory]

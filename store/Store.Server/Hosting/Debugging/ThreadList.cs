@@ -57,7 +57,7 @@ static class ThreadList
 
     internal static IEnumerable<ThreadNow> Threads()
     {
-        foreach (var folder in Directory.EnumerateDirectories(Folder))
+        foreach (var folder in Directory.Exists(Folder) ? Directory.EnumerateDirectories(Folder) : [])
         {
             if (Read(folder + "/stat") is not { Length: > 0 } stat)
                 continue;

@@ -198,11 +198,14 @@ sealed class LogFile : LogOutput
         File.Delete(name);
     }
 
-    /// <summary>Without links, whatever name it was opened by.</summary>
-    static string? NameOf(FileStream opened) =>
-        Path.GetFileName(
-            File.ResolveLinkTarget($"/proc/self/fd/{opened.SafeFileHandle.DangerousGetHandle()}", false)?.FullName
-        );
+    /// <summary>The name of the file itself, even if it was opened through a link. Without /proc, the link is
+    /// resolved by name.</summary>
+    static string NameOf(FileStream opened)
+    {
+        var descriptor = $"/proc/self/fd/{opened.SafeFileHandle.DangerousGetHandle()}";
+        var target = File.ResolveLinkTarget(Path.Exists(descriptor) ? descriptor : opened.Name, false);
+        return Path.GetFileName(target?.FullName ?? opened.Name);
+    }
 
     static void Pack(FileStream plain, string name)
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Store.Storage;
 
 namespace Store.Server;
 
@@ -13,9 +14,12 @@ static class ProcessMetrics
 
     public static void Observe(MetricTable table)
     {
+        // A chroot may have no /proc. The Go client omits these metrics there, too.
+        if (!Directory.Exists(Folder))
+            return;
         var startTime = new DateTimeOffset(Process.GetCurrentProcess().StartTime).ToUnixTimeMilliseconds() / 1000.0;
         var fdLimit = FileLimit;
-        var memoryLimit = Limit("Max address space");
+        var memoryLimit = Limit(LibC.AddressSpaceLimit);
         table.AddGauge("process_resident_memory_bytes", "Resident memory size in bytes.", () => Environment.WorkingSet);
         table.AddGauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", () =>
             Field("/proc/self/statm", 0) * Environment.SystemPageSize
@@ -57,7 +61,7 @@ static class ProcessMetrics
             : 0;
     }
 
-    public static double FileLimit => Limit("Max open files");
+    public static double FileLimit => Limit(LibC.OpenFilesLimit);
 
     static double OpenFiles() => Directory.EnumerateFileSystemEntries(Folder + "/fd").Count();
 
@@ -72,10 +76,9 @@ static class ProcessMetrics
     static double Field(string file, int index) => double.Parse(File.ReadAllText(file).Split(' ')[index]);
 
     /// <summary>The soft limit; for none the largest number that there is, as in Go.</summary>
-    static double Limit(string name)
+    static double Limit(int resource)
     {
-        var line = File.ReadLines(Folder + "/limits").First(l => l.StartsWith(name, StringComparison.Ordinal));
-        var soft = line[name.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0];
-        return soft == "unlimited" ? ulong.MaxValue : double.Parse(soft);
+        Span<ulong> limits = stackalloc ulong[2];
+        return LibC.GetLimit(resource, limits) == 0 ? limits[0] : ulong.MaxValue;
     }
 }

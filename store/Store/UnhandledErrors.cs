@@ -1,0 +1,50 @@
+using Store.Protocol;
+using Store.Server;
+
+namespace Store;
+
+/// <summary>Turns every exception that no command handles into one line on standard error and an exit code.</summary>
+static class UnhandledErrors
+{
+    const string StackTraceVariable = "STORE_STACK_TRACE";
+
+    /// <summary>Runs the program. Exceptions on other threads end the process in the same way.</summary>
+    /// <returns>The exit code.</returns>
+    public static async Task<int> RunAsync(Func<Task<int>> program)
+    {
+        AppDomain.CurrentDomain.UnhandledException += static (_, unhandled) =>
+            Environment.Exit(ReportAsync((Exception)unhandled.ExceptionObject).GetAwaiter().GetResult());
+        try
+        {
+            return await program();
+        }
+        catch (Exception exception)
+        {
+            return await ReportAsync(exception);
+        }
+    }
+
+    static Task<int> ReportAsync(Exception exception)
+    {
+        var cause = exception;
+        while (cause is TypeInitializationException or AggregateException && cause.InnerException is { } inner)
+            cause = inner;
+        var code = NodeEnd.CodeOf(cause);
+        var end =
+            code != ExitCode.Failure || cause is BootException or Storage.StorageException
+                ? new NodeEnd(code, cause.Message)
+                : new(ExitCode.InternalError, Describe(cause));
+        var line = end.Message.ReplaceLineEndings(" ");
+        var wantsTrace = Environment.GetEnvironmentVariable(StackTraceVariable) is { Length: > 0 };
+        return StoreProcess.ExitAsync(end with { Message = wantsTrace ? $"{line}\n{exception}" : line });
+    }
+
+    static string Describe(Exception bug)
+    {
+        var origin = bug
+            .StackTrace?.Split('\n')
+            .FirstOrDefault(frame => frame.Contains(" Store.", StringComparison.Ordinal));
+        return $"internal error: {bug.GetType().Name}: {bug.Message} ({origin?.Trim() ?? "origin unknown"}); please"
+            + $" report it, with the output of a run with {StackTraceVariable}=1";
+    }
+}
