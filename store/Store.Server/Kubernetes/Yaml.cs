@@ -1,14 +1,17 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
 namespace Store.Server;
 
-/// <summary>JSON as YAML in blocks. What could be read as something else than text is quoted, as JSON, which is
-/// YAML.</summary>
-static partial class Yaml
+/// <summary>Writes JSON as block-style YAML. Ambiguous strings are quoted as in JSON, which is valid YAML.</summary>
+sealed partial class Yaml
 {
+    /// <summary>The limit for commands. Indentation and escapes can make the text 100 times the value.</summary>
+    public const int LengthMax = 16 << 20;
+
     static readonly SearchValues<char> PlainCharacters = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./:-"
     );
@@ -26,78 +29,98 @@ static partial class Yaml
         "null",
     };
 
-    /// <exception cref="ArgumentOutOfRangeException">It is longer than that.</exception>
-    public static string Of(JsonObject read, int lengthMax = int.MaxValue)
+    readonly StringBuilder text = new();
+    readonly int lengthMax;
+    bool isTooLong;
+
+    Yaml(int lengthMax) => this.lengthMax = lengthMax;
+
+    /// <summary>Returns null if the text would have more than <paramref name="lengthMax"/> characters.</summary>
+    public static string? Of(JsonObject read, int lengthMax = LengthMax)
     {
-        var text = new StringBuilder(0, lengthMax);
-        Write(text, read, "");
-        return text.ToString();
+        var yaml = new Yaml(lengthMax);
+        yaml.Write(read, firstIndent: "", indent: "");
+        return yaml.isTooLong ? null : yaml.text.ToString();
     }
 
-    static void Write(StringBuilder text, JsonObject read, string indent)
+    Yaml Append(ReadOnlySpan<char> more)
+    {
+        isTooLong |= more.Length > lengthMax - text.Length;
+        if (!isTooLong)
+            text.Append(more);
+        return this;
+    }
+
+    /// <param name="firstIndent">Has the dash if the object is a list item.</param>
+    void Write(JsonObject read, string firstIndent, string indent)
     {
         foreach (var (name, value) in read)
         {
-            text.Append(indent).Append(Scalar(name)).Append(':');
-            WriteValue(text, value, indent);
+            Append(firstIndent).AppendScalar(name).Append(":").WriteValue(value, indent);
+            firstIndent = indent;
         }
     }
 
-    static void WriteValue(StringBuilder text, JsonNode? value, string indent)
+    void WriteValue(JsonNode? value, string indent)
     {
+        if (isTooLong)
+            return;
         switch (value)
         {
             case JsonObject { Count: > 0 } inner:
-                text.Append('\n');
-                Write(text, inner, indent + "  ");
+                Append("\n").Write(inner, indent + "  ", indent + "  ");
                 break;
             case JsonArray { Count: > 0 } list:
-                text.Append('\n');
-                foreach (var item in list)
-                    WriteItem(text, item, indent);
+                Append("\n");
+                foreach (var item in list.TakeWhile(_ => !isTooLong))
+                    if (item is JsonObject { Count: > 0 } fields)
+                        Write(fields, indent + "- ", indent + "  ");
+                    else
+                        Append(indent).Append("-").WriteValue(item, indent + "  ");
+                break;
+            case JsonValue scalar when scalar.TryGetValue<string>(out var content):
+                if (IsBlock(content))
+                    WriteBlock(content, indent + "  ");
+                else
+                    Append(" ").AppendScalar(content).Append("\n");
                 break;
             default:
-                text.Append(' ').Append(Scalar(value, indent + "  ")).Append('\n');
+                Append(" ").Append(value?.ToJsonString() ?? "null").Append("\n");
                 break;
         }
     }
 
-    /// <summary>The first field stands after the dash.</summary>
-    static void WriteItem(StringBuilder text, JsonNode? item, string indent)
+    void WriteBlock(ReadOnlySpan<char> content, string indent)
     {
-        if (item is JsonObject { Count: > 0 } inner)
-        {
-            var start = text.Length;
-            Write(text, inner, indent + "  ");
-            text[start + indent.Length] = '-';
-        }
-        else
-        {
-            text.Append(indent).Append('-');
-            WriteValue(text, item, indent + "  ");
-        }
+        Append(content.EndsWith('\n') ? " |\n" : " |-\n");
+        foreach (var line in content.TrimEnd('\n').Split('\n'))
+            Append(content[line].IsEmpty ? "" : indent).Append(content[line]).Append("\n");
     }
 
-    static string Scalar(JsonNode? value, string indent) =>
-        value is JsonValue scalar && scalar.TryGetValue<string>(out var text)
-            ? IsBlock(text)
-                ? (text.EndsWith('\n') ? "|\n" : "|-\n")
-                    + string.Join(
-                        '\n',
-                        text.TrimEnd('\n').Split('\n').Select(line => line.Length == 0 ? "" : indent + line)
-                    )
-                : Scalar(text)
-            : value?.ToJsonString() ?? "null";
+    /// <summary>Escapes a slice at a time, because an escape is six times as long as its character.</summary>
+    Yaml AppendScalar(string content)
+    {
+        const int SliceLength = 4096;
+        if (IsPlain(content))
+            return Append(content);
+        Append("\"");
+        for (var rest = content.AsSpan(); !rest.IsEmpty && !isTooLong; )
+        {
+            var length = Math.Min(rest.Length, SliceLength);
+            if (length < rest.Length && char.IsLowSurrogate(rest[length]))
+                length++;
+            Append(Pairs().Replace(JsonEncodedText.Encode(rest[..length]).Value, Joined));
+            rest = rest[length..];
+        }
+        return Append("\"");
+    }
 
-    /// <summary>Configuration files are read, and not counted in escapes.</summary>
+    /// <summary>Embedded configuration files are easier to read without escapes.</summary>
     static bool IsBlock(string text) =>
         text.Contains('\n', StringComparison.Ordinal)
         && !text.EndsWith("\n\n", StringComparison.Ordinal)
         && text[0] is not (' ' or '\n')
         && !text.Any(c => HiddenCharacters.IsOne(c) && c is not '\n');
-
-    static string Scalar(string text) =>
-        IsPlain(text) ? text : Pairs().Replace(JsonValue.Create(text).ToJsonString(), Joined);
 
     /// <summary>YAML has no pairs of escapes for characters beyond 16 bits, such as emojis. An escaped backslash in
     /// front of an u is none: the two would not touch.</summary>
@@ -114,7 +137,7 @@ static partial class Yaml
         return $"\\U{char.ConvertToUtf32(Half(pair.Groups["high"]), Half(pair.Groups["low"])):X8}";
     }
 
-    /// <summary>Nobody takes it for a number, a truth or the start of something else.</summary>
+    /// <summary>Whether the text cannot be mistaken for a number, a boolean or YAML syntax.</summary>
     static bool IsPlain(string text) =>
         text.Length > 0
         && (char.IsAsciiLetter(text[0]) || text[0] == '/')

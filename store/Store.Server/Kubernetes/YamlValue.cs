@@ -1,39 +1,40 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 
 namespace Store.Server;
 
-/// <summary>A value of a Kubernetes as text for people.</summary>
+/// <summary>Shows stored Kubernetes objects as YAML in the responses of the history service.</summary>
 static class YamlValue
 {
-    /// <summary>Of memory while a value is read, for each of its bytes: small lists in lists take the most.</summary>
-    public const int BytesOfByte = 32;
+    /// <summary>An object with more nodes would rarely fit into <see cref="LengthMax"/>.</summary>
+    const int NodesMax = 100_000;
 
-    /// <summary>A change has two values, and clients take messages of 4 MiB.</summary>
+    /// <summary>The memory of the largest kind of node, an object with one field.</summary>
+    const int NodeBytes = 320;
+
+    /// <summary>A change has two values, and clients accept messages of 4 MiB.</summary>
     const int LengthMax = 3 << 19;
 
-    /// <summary>Of a text for each byte of its value. What is longer was made to be.</summary>
-    const int LengthOfByte = 16;
+    /// <summary>The limit for characters of YAML per byte of the value. Only crafted input exceeds it.</summary>
+    const int LengthPerByte = 16;
 
-    /// <summary>Null for what is no object of a Kubernetes, or cannot be read.</summary>
-    /// <param name="isWhole">At any length, and with who has changed what.</param>
-    public static string? Of(ByteString value, bool isWhole = false)
+    /// <summary>The memory that converting one value can take: nodes, their strings, and the text twice.</summary>
+    public static long MemoryBytes(int valueBytes) => (long)NodesMax * NodeBytes + 4L * valueBytes + 4L * LengthMax;
+
+    /// <summary>
+    /// Returns the object without managedFields, or null if the value is not a Kubernetes object. An object that is too
+    /// large becomes a comment that says so: failing the request would also hide all other keys from the client.
+    /// </summary>
+    public static string? Of(ByteString value)
     {
-        try
-        {
-            if (KubernetesObject.Read(value) is not { } read)
-                return null;
-            if (isWhole)
-                return Yaml.Of(read);
-            (read["metadata"] as JsonObject)?.Remove("managedFields");
-            return Yaml.Of(read, Math.Min(LengthMax, LengthOfByte * value.Length));
-        }
-        // Names that stand twice, numbers that are none, times beyond the calendar, and texts that grow too long: users
-        // may write anything.
-        catch (Exception e) when (e is ArgumentException or InvalidOperationException or JsonException)
-        {
-            return null;
-        }
+        if (KubernetesObject.Read(value, NodesMax, out var isTooLarge) is not { } read)
+            return isTooLarge ? TooLarge(value, $"it has more than {NodesMax} fields and list items") : null;
+        (read["metadata"] as JsonObject)?.Remove("managedFields");
+        var lengthMax = (int)Math.Min(LengthMax, (long)LengthPerByte * value.Length);
+        return Yaml.Of(read, lengthMax) ?? TooLarge(value, $"it would take more than {lengthMax} characters");
     }
+
+    static string TooLarge(ByteString value, string reason) =>
+        $"# This value of {value.Length} bytes is too large to show as YAML: {reason}.\n"
+        + "# Request it without yaml to get the stored value.\n";
 }

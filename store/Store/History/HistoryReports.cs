@@ -146,7 +146,7 @@ static class HistoryReports
     {
         if (!isRaw && !asked.RangeEnd.IsEmpty)
             await asked.Out.WriteLineAsync("# " + ChangeLines.Key(keyValue.Key));
-        if (!isRaw && YamlValue.Of(keyValue.Value, isWhole: true) is { } yaml)
+        if (!isRaw && YamlOf(asked, keyValue) is { } yaml)
         {
             await asked.Out.WriteAsync((asked.RangeEnd.IsEmpty ? "" : "---\n") + yaml);
             return;
@@ -163,6 +163,19 @@ static class HistoryReports
         await bytes.WriteAsync(keyValue.Value.Memory);
         if (!isRaw)
             await bytes.WriteAsync("\n"u8.ToArray());
+    }
+
+    /// <summary>Null if the value is not a Kubernetes object.</summary>
+    static string? YamlOf(HistoryQuestion asked, Protocol.Mvccpb.KeyValue keyValue)
+    {
+        var read = KubernetesObject.Read(keyValue.Value, KubernetesObject.NodesMax, out var isTooLarge);
+        if (read is null && !isTooLarge)
+            return null;
+        if (read is not null && Yaml.Of(read) is { } yaml)
+            return yaml;
+        var problem = $"{ChangeLines.Key(keyValue.Key)} is too large to show as YAML; -o raw prints the stored value";
+        // The other keys of a range are still shown.
+        return asked.RangeEnd.IsEmpty ? throw new FlagException(problem) : $"# {problem}\n";
     }
 
     static void TellHidden(HistoryQuestion asked, long revision, int count)

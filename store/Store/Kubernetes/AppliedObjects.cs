@@ -56,9 +56,14 @@ static class AppliedObjects
                         encrypted.Add(EncryptedValues.WithoutValues(change));
                 }
                 else if (
-                    KubernetesObject.Read(change.After.Value) is not { } found
-                    || !IsWanted(asked, NamespaceOf(found))
+                    KubernetesObject.Read(change.After.Value, KubernetesObject.NodesMax, out var isTooLarge)
+                    is not { } found
                 )
+                {
+                    if (isTooLarge && IsWanted(asked, NamespaceIn(change.Key.ToStringUtf8())))
+                        TellTooLarge(asked, change.Key.ToStringUtf8(), request.To.Revision);
+                }
+                else if (!IsWanted(asked, NamespaceOf(found)))
                     continue;
                 else if (ChosenObjects.IsBeingDeleted(found))
                     deleted.Add((change, found));
@@ -74,7 +79,7 @@ static class AppliedObjects
         var (unknown, isLarge) = (0, false);
         foreach (var found in chosen.All.OrderBy(OrderOf))
         {
-            unknown += await PrintAsync(asked, found, chosen);
+            unknown += await PrintAsync(asked, found, chosen, request.To.Revision);
             isLarge |= IsLarge(found);
         }
         Tell(asked, chosen, isLarge);
@@ -110,7 +115,7 @@ static class AppliedObjects
     }
 
     /// <returns>How many unknown fields it had.</returns>
-    static async Task<int> PrintAsync(HistoryQuestion asked, JsonObject found, ChosenObjects chosen)
+    static async Task<int> PrintAsync(HistoryQuestion asked, JsonObject found, ChosenObjects chosen, long revision)
     {
         await asked.Out.WriteLineAsync("---");
         if (chosen.IsChanged(found))
@@ -127,8 +132,17 @@ static class AppliedObjects
             Note(asked, $"Left out, since Kubernetes had chosen it: {string.Join(", ", addresses)}.");
         TiesToThen.Remove(found);
         var unknown = TiesToThen.RemoveUnknown(found);
-        await asked.Out.WriteAsync(Yaml.Of(found));
+        if (Yaml.Of(found) is { } yaml)
+            await asked.Out.WriteAsync(yaml);
+        else
+            TellTooLarge(asked, chosen.KeyOf(found), revision);
         return unknown;
+    }
+
+    static void TellTooLarge(HistoryQuestion asked, string key, long revision)
+    {
+        Tell(asked, $"Omitted because it is too large to show as YAML: {key}. To restore it as it was stored, run:");
+        Tell(asked, $"store restore {ShellWord.Of(key)} --to {revision} --raw");
     }
 
     /// <summary>kubectl apply notes all of an object in an annotation, and Kubernetes takes no more than 256 KiB of
@@ -143,7 +157,7 @@ static class AppliedObjects
 
     /// <summary>A namespace is in itself.</summary>
     static string? NamespaceOf(JsonObject found) =>
-        found["metadata"]?[found["kind"]!.ToString() == "Namespace" ? "name" : "namespace"]?.ToString();
+        found["metadata"].Field(found["kind"]!.ToString() == "Namespace" ? "name" : "namespace")?.ToString();
 
     /// <summary>/registry/secrets/NAMESPACE/name: of what cannot be read.</summary>
     static string? NamespaceIn(string key) => key.Split('/') is [.., var name, _] ? name : null;

@@ -32,6 +32,8 @@ sealed class ChosenObjects(HistoryQuestion asked)
     /// <summary>Stored in a version that is not served and that only the API server can convert.</summary>
     public List<(string Name, string Key)> OfUnservedVersion { get; } = [];
 
+    public string KeyOf(JsonObject found) => keys[found];
+
     public int Changed => All.Count(changed.Contains);
 
     public int Leaving => All.Count(leaving.Contains);
@@ -93,9 +95,9 @@ sealed class ChosenObjects(HistoryQuestion asked)
         All.RemoveAll(unserved.Contains);
     }
 
-    static string NameOf(JsonObject found) => $"{found["kind"]} {found["metadata"]?["name"]}";
+    static string NameOf(JsonObject found) => $"{found["kind"]} {found["metadata"].Field("name")}";
 
-    public static bool IsBeingDeleted(JsonObject found) => found["metadata"]?["deletionTimestamp"] is not null;
+    public static bool IsBeingDeleted(JsonObject found) => found["metadata"].Field("deletionTimestamp") is not null;
 
     /// <summary>Apart from what kubectl apply would not change either.</summary>
     static bool IsSame(JsonObject one, JsonObject other)
@@ -109,10 +111,10 @@ sealed class ChosenObjects(HistoryQuestion asked)
     /// <summary>A claim holds data, and nobody makes that anew. The claims of a pod (ephemeral volumes) went with
     /// it.</summary>
     static bool IsChild(JsonObject found) =>
-        found["metadata"]?["ownerReferences"] is JsonArray owners
+        found["metadata"].Field("ownerReferences") is JsonArray owners
         && owners.Any(owner =>
-            owner?["controller"]?.GetValue<bool>() == true
-            && (found["kind"]!.ToString() != "PersistentVolumeClaim" || owner["kind"]?.ToString() == "Pod")
+            owner.Field("controller")?.ToString() == "true"
+            && (found["kind"]!.ToString() != "PersistentVolumeClaim" || owner.Field("kind")?.ToString() == "Pod")
         );
 
     /// <summary>An attachment tells where a volume was needed then, and an address which Service had it.</summary>
@@ -125,8 +127,9 @@ sealed class ChosenObjects(HistoryQuestion asked)
 
     static bool IsEndedJob(JsonObject found) =>
         found["kind"]!.ToString() == "Job"
-        && found["status"]?["conditions"] is JsonArray conditions
+        && found["status"].Field("conditions") is JsonArray conditions
         && conditions.Any(condition =>
-            condition?["type"]?.ToString() is "Complete" or "Failed" && condition["status"]?.ToString() == "True"
+            condition.Field("type")?.ToString() is "Complete" or "Failed"
+            && condition.Field("status")?.ToString() == "True"
         );
 }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Grpc.Core;
 using Store.Agent;
 using Store.Protocol.History;
+using Store.Server;
 
 namespace Store;
 
@@ -34,7 +35,7 @@ sealed class ClaimedVolumes(HistoryQuestion asked)
             return;
         if (found["kind"]!.ToString() == "PersistentVolumeClaim")
             deletedClaims.Add(found);
-        else if (found["kind"]!.ToString() == "PersistentVolume" && found["metadata"]?["name"] is { } name)
+        else if (found["kind"]!.ToString() == "PersistentVolume" && found["metadata"].Field("name") is { } name)
             deletedVolumes.Add(name.ToString());
     }
 
@@ -49,11 +50,11 @@ sealed class ClaimedVolumes(HistoryQuestion asked)
             || deletedVolumes.Contains(name)
         )
             return [];
-        var metadata = found["metadata"]!;
+        var metadata = found["metadata"];
         var state = await StateAsync(name, metadata);
         if (state == VolumeState.Free)
             return [];
-        var volume = $"Volume {name} of claim {metadata["namespace"]}/{metadata["name"]}";
+        var volume = $"Volume {name} of claim {metadata.Field("namespace")}/{metadata.Field("name")}";
         if (state is VolumeState.Waits or VolumeState.Unknown)
             return
             [
@@ -73,23 +74,23 @@ sealed class ClaimedVolumes(HistoryQuestion asked)
     /// volume without a disk would bind, and no pod could start.</summary>
     public static bool WentWithItsDisk(JsonObject found) =>
         found["kind"]!.ToString() == "PersistentVolume"
-        && found["spec"]?["persistentVolumeReclaimPolicy"]?.ToString() == "Delete"
-        && found["metadata"]?["annotations"]?["pv.kubernetes.io/provisioned-by"] is not null;
+        && found["spec"].Field("persistentVolumeReclaimPolicy")?.ToString() == "Delete"
+        && found["metadata"].Field("annotations").Field("pv.kubernetes.io/provisioned-by") is not null;
 
     /// <summary>The data of a claim that is being deleted goes with it, unless its volume says otherwise.</summary>
     public static IReadOnlyList<string> WaysToKeep(JsonObject found) =>
         found["kind"]!.ToString() == "PersistentVolumeClaim"
-        && found["spec"]?["volumeName"]?.ToString() is { } name
+        && found["spec"].Field("volumeName")?.ToString() is { } name
         && IsObjectName(name)
             ?
             [
-                $"Claim {found["metadata"]?["namespace"]}/{found["metadata"]?["name"]} is being deleted. Keep"
+                $"Claim {found["metadata"].Field("namespace")}/{found["metadata"].Field("name")} is being deleted. Keep"
                     + " its data before it is gone:",
                 $"kubectl patch pv {name} -p '{{\"spec\":{{\"persistentVolumeReclaimPolicy\":\"Retain\"}}}}'",
             ]
             : [];
 
-    async Task<VolumeState> StateAsync(string name, JsonNode claim)
+    async Task<VolumeState> StateAsync(string name, JsonNode? claim)
     {
         // Users may write any text there, and the name becomes part of a command.
         if (!IsObjectName(name))
@@ -97,14 +98,14 @@ sealed class ClaimedVolumes(HistoryQuestion asked)
         try
         {
             var volume = await StoredObject.ReadAsync(asked, Folder + name, null);
-            if (!volume.IsThere || volume.Content?["metadata"]?["deletionTimestamp"] is not null)
+            if (!volume.IsThere || volume.Content.Field("metadata").Field("deletionTimestamp") is not null)
                 return VolumeState.Gone;
             if (volume.Content is null)
                 return VolumeState.Unknown;
-            var taker = volume.Content["spec"]?["claimRef"];
+            var taker = volume.Content["spec"].Field("claimRef");
             return taker is null ? VolumeState.Free
                 : !Same(taker, claim, "namespace") || !Same(taker, claim, "name") ? VolumeState.Taken
-                : taker["uid"] is null ? VolumeState.Free
+                : taker.Field("uid") is null ? VolumeState.Free
                 : VolumeState.Waits;
         }
         catch (Exception exception) when (exception is BackupException or RpcException)
@@ -114,7 +115,8 @@ sealed class ClaimedVolumes(HistoryQuestion asked)
         }
     }
 
-    static bool Same(JsonNode one, JsonNode other, string field) => one[field]?.ToString() == other[field]?.ToString();
+    static bool Same(JsonNode one, JsonNode? other, string field) =>
+        one.Field(field)?.ToString() == other.Field(field)?.ToString();
 
     static bool IsObjectName(string text) =>
         text.Length > 0 && char.IsAsciiLetterOrDigit(text[0]) && !text.AsSpan().ContainsAnyExcept(OfNames);

@@ -6,6 +6,9 @@ namespace Store;
 /// but which it has not served since Kubernetes 1.22, to v1.</summary>
 static class CrdConversion
 {
+    /// <summary>Each version gets a copy of the schema, so their number bounds the size of the result.</summary>
+    const int VersionsMax = 32;
+
     /// <summary>v1beta1 stores these once in the spec when all versions agree; v1 has them in each version.</summary>
     static readonly (string InSpec, string InVersion)[] PerVersion =
     [
@@ -21,9 +24,11 @@ static class CrdConversion
     {
         if (definition["spec"] is not JsonObject spec || spec["preserveUnknownFields"]?.ToString() == "true")
             return false;
+        var versions = (spec["versions"] as JsonArray ?? []).OfType<JsonObject>().ToList();
+        if (versions.Count > VersionsMax)
+            return false;
         spec.Remove("preserveUnknownFields");
         spec.Remove("version");
-        var versions = (spec["versions"] as JsonArray ?? []).OfType<JsonObject>().ToList();
         foreach (var (inSpec, inVersion) in PerVersion)
             if (spec.Remove(inSpec, out var shared) && shared is not null)
                 versions.ForEach(version => version[inVersion] = shared.DeepClone());

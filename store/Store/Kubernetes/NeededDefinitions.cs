@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Store.Protocol.History;
+using Store.Server;
 
 namespace Store;
 
@@ -42,7 +43,7 @@ sealed class NeededDefinitions(Dictionary<JsonObject, string> keys)
     {
         var restored = objects
             .Where(found => found["kind"]!.ToString() == "CustomResourceDefinition")
-            .ToLookup(found => found["metadata"]!["name"]!.ToString(), StringComparer.Ordinal);
+            .ToLookup(found => found["metadata"].Field("name")?.ToString(), StringComparer.Ordinal);
         List<string> missing = [];
         foreach (var (name, resources) in users)
         {

@@ -33,14 +33,14 @@ sealed class ServedVersions(HistoryQuestion asked, NeededDefinitions definitions
     static bool TryConvertCustom(JsonObject found, string group, string version, JsonObject definition)
     {
         var spec = definition["spec"];
-        var versions = (spec?["versions"] as JsonArray ?? [])
-            .Where(entry => entry?["served"]?.ToString() == "true")
-            .OrderByDescending(entry => entry!["storage"]?.ToString() == "true")
-            .Select(entry => entry!["name"]?.ToString())
+        var versions = (spec.Field("versions") as JsonArray ?? [])
+            .Where(entry => entry.Field("served")?.ToString() == "true")
+            .OrderByDescending(entry => entry.Field("storage")?.ToString() == "true")
+            .Select(entry => entry.Field("name")?.ToString())
             .ToList();
         if (versions.Count == 0 || versions.Contains(version))
             return true;
-        if (spec?["conversion"]?["strategy"]?.ToString() == "Webhook")
+        if (spec.Field("conversion").Field("strategy")?.ToString() == "Webhook")
             return false;
         // This is all that the strategy None does.
         found["apiVersion"] = $"{group}/{versions[0]}";
@@ -55,7 +55,7 @@ sealed class ServedVersions(HistoryQuestion asked, NeededDefinitions definitions
             ("apiextensions.k8s.io", "CustomResourceDefinition") => CrdConversion.TryConvertToV1(found),
             ("apiregistration.k8s.io", "APIService") => true,
             // An empty selector matches no pod in v1beta1 and every pod in v1.
-            ("policy", "PodDisruptionBudget") when found["spec"]?["selector"] is JsonObject { Count: 0 } => false,
+            ("policy", "PodDisruptionBudget") when found["spec"].Field("selector") is JsonObject { Count: 0 } => false,
             _ => KubernetesSchema.MessageOf(stable, kind) is { } message
                 && found.All(field => field.Key is "apiVersion" or "kind" or "status" || Fits(field, message)),
         };
@@ -92,8 +92,10 @@ sealed class ServedVersions(HistoryQuestion asked, NeededDefinitions definitions
         !version.Contains("alpha", StringComparison.Ordinal) && !version.Contains("beta", StringComparison.Ordinal);
 
     static bool WasWrittenAsStable(JsonObject found) =>
-        found["metadata"]?["managedFields"] is JsonArray managers
-        && managers.Any(manager => manager?["apiVersion"]?.ToString() is { } used && IsStable(used.Split('/')[^1]));
+        found["metadata"].Field("managedFields") is JsonArray managers
+        && managers.Any(manager =>
+            manager.Field("apiVersion")?.ToString() is { } used && IsStable(used.Split('/')[^1])
+        );
 
     async Task<bool> IsServedAsync(string group, string version)
     {

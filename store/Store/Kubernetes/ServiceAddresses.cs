@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Store.Server;
 
 namespace Store;
 
@@ -46,10 +47,10 @@ static class ServiceAddresses
         var metadata = service["metadata"];
         try
         {
-            if (metadata?["annotations"]?[LastApplied]?.ToString() is { } text)
-                AddApplied(wanted, JsonNode.Parse(text)?["spec"] as JsonObject);
-            foreach (var manager in metadata?["managedFields"] as JsonArray ?? [])
-                AddManaged(wanted, manager?["fieldsV1"]?["f:spec"] as JsonObject);
+            if (metadata.Field("annotations").Field(LastApplied)?.ToString() is { } text)
+                AddApplied(wanted, JsonNode.Parse(text).Field("spec") as JsonObject);
+            foreach (var manager in metadata.Field("managedFields") as JsonArray ?? [])
+                AddManaged(wanted, manager.Field("fieldsV1").Field("f:spec") as JsonObject);
         }
         // Users may write anything into an annotation.
         catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException) { }
@@ -61,7 +62,7 @@ static class ServiceAddresses
         foreach (var (name, value) in spec ?? [])
             if (value?.ToString() is not (null or "" or "0"))
                 wanted.Add(name);
-        foreach (var port in (spec?["ports"] as JsonArray ?? []).OfType<JsonObject>())
+        foreach (var port in (spec.Field("ports") as JsonArray ?? []).OfType<JsonObject>())
             if (port["nodePort"]?.ToString() is not (null or "0"))
                 wanted.Add(NodePortOf(port));
     }
@@ -73,8 +74,8 @@ static class ServiceAddresses
         const int markLength = 2;
         foreach (var (name, _) in spec ?? [])
             wanted.Add(name[markLength..]);
-        foreach (var (name, fields) in spec?["f:ports"] as JsonObject ?? [])
-            if (fields?["f:nodePort"] is not null && JsonNode.Parse(name[markLength..]) is JsonObject port)
+        foreach (var (name, fields) in spec.Field("f:ports") as JsonObject ?? [])
+            if (fields.Field("f:nodePort") is not null && JsonNode.Parse(name[markLength..]) is JsonObject port)
                 wanted.Add(NodePortOf(port));
     }
 

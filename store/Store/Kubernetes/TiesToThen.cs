@@ -58,20 +58,20 @@ static class TiesToThen
     {
         // So that it waits for the claim of that name. One that names a uid which is gone is given back, and its data
         // may be deleted.
-        if (kind == "PersistentVolume" && found["spec"]?["claimRef"] is JsonObject claim)
+        if (kind == "PersistentVolume" && found["spec"].Field("claimRef") is JsonObject claim)
             Remove(claim, ["uid", "resourceVersion"]);
         if (
             kind == "Job"
             && found["spec"] is JsonObject spec
             && spec["manualSelector"]?.ToString() != "true"
             && spec.Remove("selector")
-            && spec["template"]?["metadata"]?["labels"] is JsonObject labels
+            && spec["template"].Field("metadata").Field("labels") is JsonObject labels
         )
             Remove(labels, OfJobs);
         // Kubernetes deletes the token of a ServiceAccount that is gone, and fills in one for the account of now.
         if (kind == "Secret" && found["type"]?.ToString() == "kubernetes.io/service-account-token")
         {
-            (found["metadata"]?["annotations"] as JsonObject)?.Remove("kubernetes.io/service-account.uid");
+            (found["metadata"].Field("annotations") as JsonObject)?.Remove("kubernetes.io/service-account.uid");
             found.Remove("data");
         }
     }

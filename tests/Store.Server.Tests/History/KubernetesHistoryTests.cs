@@ -108,7 +108,11 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
         // Each line is indented by a hundred characters.
         var lists = string.Concat(Enumerable.Repeat("[],", 10_000));
         var deep = new string('[', 50) + lists + "[]" + new string(']', 50);
-        Assert.Null(YamlValue.Of(ByteString.CopyFromUtf8(head + $"\"a\":{deep}}}")));
+        Assert.Contains(
+            "too large to show as YAML",
+            YamlValue.Of(ByteString.CopyFromUtf8(head + $"\"a\":{deep}}}")),
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>A peer with an empty selector is everybody, and one without is nobody.</summary>

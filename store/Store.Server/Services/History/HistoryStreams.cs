@@ -188,8 +188,8 @@ public sealed partial class HistoryStreams(
             )
             : stream;
 
-    /// <summary>One value at a time is read for people.</summary>
-    long YamlBytes(bool isYaml) => isYaml ? (long)YamlValue.BytesOfByte * options.RequestBytesMax : 0;
+    /// <summary>One value at a time is converted to YAML.</summary>
+    long YamlBytes(bool isYaml) => isYaml ? YamlValue.MemoryBytes(options.RequestBytesMax) : 0;
 
     static long PageBytes(ByteString rangeEnd) => rangeEnd.IsEmpty ? 0 : HistoryReader.PageBytes;
 
