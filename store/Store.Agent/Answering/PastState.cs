@@ -51,7 +51,7 @@ sealed class PastState : IDisposable
                     key,
                     rangeEnd
                 ),
-                new(BumpRevision: 0, MarkCompacted: false) { FormerLeases = backend.FormerLeases },
+                new(BumpRevision: 0, MarkCompacted: false) { FormerLeases = backend.FormerLeases, IsPartial = true },
                 engine
             );
             return new(folder, space, engine, plan);

@@ -12,17 +12,25 @@ static class AuthRestore
         var (enabled, revision) = (false, AuthView.Initial.Revision);
         foreach (var (key, value) in read(BackendKeys.Auth))
         {
+            // Reading a malformed row as false would restore a cluster without authentication.
             if (key.Span.SequenceEqual(BackendKeys.AuthEnabled))
-                enabled = value.Span is [1];
-            else if (key.Span.SequenceEqual(BackendKeys.AuthRevision) && value.Length == sizeof(ulong))
-                revision = BinaryPrimitives.ReadUInt64BigEndian(value.Span);
+                enabled = value.Span is [0 or 1]
+                    ? value.Span[0] == 1
+                    : throw BackendRows.Malformed(BackendKeys.Auth, key.Span);
+            else if (key.Span.SequenceEqual(BackendKeys.AuthRevision))
+                revision =
+                    BinaryPrimitives.TryReadUInt64BigEndian(value.Span, out var number)
+                    && value.Length == sizeof(ulong)
+                    && number <= BackendRows.RevisionMax
+                        ? number
+                        : throw BackendRows.Malformed(BackendKeys.Auth, key.Span);
         }
         var users = read(BackendKeys.AuthUsers)
             .Select(pair => AuthUser.Of(Parse(User.Parser, pair.Value), revision))
             .ToList();
         var roles = read(BackendKeys.AuthRoles).Select(pair => AuthRole.Of(Parse(Role.Parser, pair.Value))).ToList();
         var view = AuthView.Initial with { Enabled = enabled, Revision = revision, EnabledSince = revision };
-        if (users.Count == 0 && roles.Count == 0 && view.Revision == AuthView.Initial.Revision)
+        if (!enabled && users.Count == 0 && roles.Count == 0 && view.Revision == AuthView.Initial.Revision)
             return;
         foreach (var user in users)
             batch.Put(Table.Meta, MetaKeys.User(user.Name), user.Encode());

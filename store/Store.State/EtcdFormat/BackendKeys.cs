@@ -49,13 +49,19 @@ static class BackendKeys
         return key;
     }
 
-    public static (RowId Id, bool Tombstone) ReadRevision(ReadOnlySpan<byte> key)
+    public static (RowId Id, bool Tombstone) ReadRevision(ReadOnlySpan<byte> key) =>
+        TryReadRevision(key) is { Id.IsNone: false } read ? read : throw Broken(key);
+
+    /// <summary>Null if malformed. Accepts revision 0, to which etcd can be compacted.</summary>
+    public static (RowId Id, bool Tombstone)? TryReadRevision(ReadOnlySpan<byte> key)
     {
         var tombstone = key.Length == RevisionBytes + 1 && key[RevisionBytes] == TombstoneMark;
         if ((key.Length != RevisionBytes && !tombstone) || key[8] != (byte)'_')
-            throw Broken(key);
+            return null;
         var (main, sub) = (BinaryPrimitives.ReadInt64BigEndian(key), BinaryPrimitives.ReadInt64BigEndian(key[9..]));
-        return main > 0 && sub is >= 0 and <= int.MaxValue ? (new(new(main), (int)sub), tombstone) : throw Broken(key);
+        return main is >= 0 and <= BackendRows.RevisionMax && sub is >= 0 and <= int.MaxValue
+            ? (new(new(main), (int)sub), tombstone)
+            : null;
     }
 
     public static byte[] Time(Revision revision)

@@ -18,12 +18,17 @@ public static class BackendRange
                 ? read(bucket)
                 : read(bucket)
                     .Select(pair =>
-                        pair.Value.IsEmpty
-                        || new KeyRange(key.Span, rangeEnd.Span).Contains(KeyValueCodec.Read(pair.Value.Span).Key)
+                        pair.Value.IsEmpty || new KeyRange(key.Span, rangeEnd.Span).Contains(KeyOf(pair))
                             ? pair
                             : pair with
                             {
                                 Value = default,
                             }
                     );
+
+    static ReadOnlySpan<byte> KeyOf(BackendPair pair)
+    {
+        var (id, tombstone) = BackendKeys.ReadRevision(pair.Key.Span);
+        return BackendRows.Fields(id, tombstone, pair.Value.Span).Key;
+    }
 }

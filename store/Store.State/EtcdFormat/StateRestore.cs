@@ -1,7 +1,3 @@
-using System.Buffers.Binary;
-using Google.Protobuf;
-using Store.Raft;
-
 namespace Store.State;
 
 /// <summary>How a restored state differs from what stands in the snapshot.</summary>
@@ -23,6 +19,9 @@ public sealed record RestoreOptions(long BumpRevision, bool MarkCompacted)
     /// before <see cref="BumpRevision"/> is added. Twice back to the same snapshot would else hand out the same
     /// revisions twice.</summary>
     public long AboveRevision { get; init; }
+
+    /// <summary>The rows come from <see cref="BackendRange"/>. Such a state can be read, but not compacted.</summary>
+    public bool IsPartial { get; init; }
 
     /// <summary>
     /// A cluster that goes back in time must not hand out revisions twice: clients that saw later ones would wait for
@@ -71,46 +70,27 @@ public sealed class StateRestore
         IKeyValueEngine engine
     )
     {
-        var restore = new StateRestore(engine) { compacted = CompactedRevision(read(BackendKeys.Meta)) };
-        foreach (var (key, value) in read(BackendKeys.Key))
-            restore.Add(key.Span, value.Span, options);
+        var (compacted, incarnations) = BackendRows.Meta(read(BackendKeys.Meta));
+        var restore = new StateRestore(engine) { compacted = compacted };
+        foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
+            restore.Add(id, tombstone, value.Span, options);
         var leases = restore.AddLeases(read(BackendKeys.Lease), options.FormerLeases);
         AuthRestore.Run(read, restore.batch);
         if (!options.MarkCompacted)
-            restore.AddTimes(read(BackendKeys.Meta));
-        restore.AddIncarnations(read(BackendKeys.Meta));
+            foreach (var time in BackendRows.Times(read(BackendKeys.Meta)))
+                restore.batch.Writes.Put(Table.Meta, MetaKeys.Time(time.Revision), time.Encode());
+        if (incarnations is not null)
+            restore.batch.Writes.Put(Table.Meta, MetaKeys.FormerIncarnations, incarnations);
         return restore.Finish(options) with { Leases = leases, DroppedAlarms = read(BackendKeys.Alarm).Count() };
     }
 
-    /// <summary>-1 for none. A compaction that was asked for counts: etcd, too, finishes it before it serves.</summary>
-    static long CompactedRevision(IEnumerable<BackendPair> meta)
+    void Add(RowId id, bool tombstone, ReadOnlySpan<byte> value, RestoreOptions options)
     {
-        var revision = StateNumbers.New.Compacted;
-        foreach (var (key, value) in meta)
-        {
-            if (
-                key.Span.SequenceEqual(BackendKeys.ScheduledCompact)
-                || key.Span.SequenceEqual(BackendKeys.FinishedCompact)
-            )
-                revision = Math.Max(revision, BackendKeys.ReadRevision(value.Span).Id.Main.Value);
-        }
-        return revision;
-    }
-
-    void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RestoreOptions options)
-    {
-        var (id, tombstone) = BackendKeys.ReadRevision(key);
-        RequireNoGap(id, options);
+        RequireNoGap(id, isMissing: value.IsEmpty && !options.IsPartial, options);
         latest = id.Main.Value;
-        // What etcdutl leaves behind for a bumped revision: no change of anything.
         if (value.IsEmpty)
             return;
-        var fields = Parse(id, value);
-        if (tombstone)
-            fields = new() { Key = fields.Key, Mod = id.Main.Value };
-        else if (fields.Mod != id.Main.Value)
-            throw new BackendFormatException($"the row of revision {id.Main} says that it is of {fields.Mod}");
-        Put(id, fields, tombstone);
+        Put(id, BackendRows.Fields(id, tombstone, value), tombstone);
         rows++;
         if (batch.Writes.SizeBytes > BatchBytes)
             Write();
@@ -118,31 +98,16 @@ public sealed class StateRestore
 
     /// <summary>Every revision above the compacted one has its first change in the backend. Without it a later
     /// compaction could not be counted.</summary>
-    void RequireNoGap(RowId id, RestoreOptions options)
+    void RequireNoGap(RowId id, bool isMissing, RestoreOptions options)
     {
         var previous = Math.Max(latest, compacted);
         if (options.MarkCompacted || id.Main.Value <= compacted || id.Main.Value == latest)
             return;
-        if (id.Main.Value > previous + 1 || id.Sub != 0)
+        if (id.Main.Value > previous + 1 || id.Sub != 0 || isMissing)
             throw new BackendFormatException(
                 $"the rows between revision {previous} and {id.Main} are missing; restore with"
                     + " --mark-compacted and a bumped revision"
             );
-    }
-
-    static KeyValueFields Parse(RowId id, ReadOnlySpan<byte> value)
-    {
-        try
-        {
-            var fields = KeyValueCodec.Read(value);
-            if (!fields.Key.IsEmpty)
-                return fields;
-        }
-        catch (InvariantException)
-        {
-            // Told below.
-        }
-        throw new BackendFormatException($"the row of revision {id.Main} holds no key and value");
     }
 
     void Put(RowId id, in KeyValueFields fields, bool tombstone)
@@ -164,12 +129,10 @@ public sealed class StateRestore
 
     int AddLeases(IEnumerable<BackendPair> pairs, IReadOnlyList<BackendPair>? former)
     {
-        var leases = pairs.Select(pair => ReadLease(pair.Key.Span, pair.Value.Span)).ToDictionary(lease => lease.Id);
+        var leases = pairs.Select(BackendRows.Lease).ToDictionary(lease => lease.Id);
         if (former is not null)
         {
-            var before = former
-                .Select(pair => ReadLease(pair.Key.Span, pair.Value.Span))
-                .ToDictionary(lease => lease.Id);
+            var before = former.Select(BackendRows.Lease).ToDictionary(lease => lease.Id);
             foreach (
                 var id in keys
                     .Values.Where(newest => newest.Lease != 0)
@@ -184,61 +147,11 @@ public sealed class StateRestore
         return leases.Count;
     }
 
-    static LeaseInfo ReadLease(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
-    {
-        if (key.Length != sizeof(long))
-            throw new BackendFormatException($"'{Convert.ToHexString(key)}' is no lease");
-        long ttl = 0,
-            remaining = 0;
-        try
-        {
-            using var input = new CodedInputStream(value.ToArray());
-            while (input.ReadTag() is not 0 and var tag)
-            {
-                switch (WireFormat.GetTagFieldNumber(tag))
-                {
-                    case 2:
-                        ttl = input.ReadInt64();
-                        break;
-                    case 3:
-                        remaining = input.ReadInt64();
-                        break;
-                    default:
-                        input.SkipLastField();
-                        break;
-                }
-            }
-        }
-        catch (InvalidProtocolBufferException e)
-        {
-            throw new BackendFormatException($"lease {Convert.ToHexString(key)} cannot be read: {e.Message}");
-        }
-        return new(new(BinaryPrimitives.ReadInt64BigEndian(key)), ttl, remaining);
-    }
-
-    void AddTimes(IEnumerable<BackendPair> meta)
-    {
-        foreach (var (key, value) in meta)
-            if (BackendKeys.ReadTime(key.Span) is { } revision)
-                batch.Writes.Put(
-                    Table.Meta,
-                    MetaKeys.Time(revision),
-                    TimedRevision.Decode(revision, value.Span).Encode()
-                );
-    }
-
-    void AddIncarnations(IEnumerable<BackendPair> meta)
-    {
-        foreach (var (key, value) in meta)
-            if (key.Span.SequenceEqual(BackendKeys.Incarnations))
-                batch.Writes.Put(Table.Meta, MetaKeys.FormerIncarnations, value.ToArray());
-    }
-
     RestoredState Finish(RestoreOptions options)
     {
         var snapshot = Math.Max(latest, compacted);
         var floor = Math.Max(snapshot, options.AboveRevision);
-        if (options.BumpRevision > long.MaxValue / 2 - floor)
+        if (options.BumpRevision > BackendRows.RevisionMax - floor)
             throw new BackendFormatException($"revision {floor} cannot be raised by {options.BumpRevision}");
         var revision = floor + options.BumpRevision;
         if (options.MarkCompacted)

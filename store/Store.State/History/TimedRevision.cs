@@ -21,6 +21,10 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
         return row;
     }
 
+    /// <summary>For untrusted rows: null if the row is malformed.</summary>
+    internal static TimedRevision? TryDecode(Revision revision, ReadOnlySpan<byte> row) =>
+        row is [Format, ..] && row.Length == Bytes ? Decode(revision, row) : null;
+
     internal static TimedRevision Decode(Revision revision, ReadOnlySpan<byte> row)
     {
         if (row.Length == 0 || row[0] != Format)

@@ -58,10 +58,14 @@ public sealed class BoltFile : IDisposable
             yield break;
         var root = BinaryPrimitives.ReadUInt64LittleEndian(element.Value.Span);
         var elements = root == 0 ? Inline(element.Value[BoltFormat.BucketHeaderBytes..]) : Walk(root);
-        foreach (var (key, value, flags, _) in elements)
+        ReadOnlyMemory<byte>? last = null;
+        foreach (var (key, value, flags, child) in elements)
         {
-            if (flags != 0)
+            if (flags != 0 || child != 0)
                 throw Damaged(root, $"bucket '{bucket}' holds something that is no pair");
+            if (root == 0 && last is { } before && before.Span.SequenceCompareTo(key.Span) >= 0)
+                throw Damaged(meta.Root, $"the keys of bucket '{bucket}' are not in order");
+            last = key;
             yield return new(key, value);
         }
     }
@@ -183,6 +187,9 @@ public sealed class BoltFile : IDisposable
             var element = page[(BoltFormat.PageHeaderBytes + i * BoltFormat.ElementBytes)..];
             elements.Add(flags == BoltFormat.LeafPage ? Leaf(id, element) : Branch(id, element));
         }
+        // Otherwise a page of 2 MiB could hold 65,535 values of 1 MiB each.
+        if (elements.Sum(element => (long)element.Key.Length + element.Value.Length) > page.Length)
+            throw Damaged(id, "its elements overlap");
         return elements;
     }
 

@@ -34,9 +34,10 @@ public sealed class SnapshotArchive : IDisposable
     const string KeyBucket = "key",
         MetaBucket = "meta";
 
+    readonly string path;
     readonly BoltFile file;
 
-    SnapshotArchive(BoltFile file) => this.file = file;
+    SnapshotArchive(string path, BoltFile file) => (this.path, this.file) = (path, file);
 
     public static SnapshotArchive Open(string path, HashCheck check)
     {
@@ -44,7 +45,7 @@ public sealed class SnapshotArchive : IDisposable
             CheckHash(path, check == HashCheck.Required);
         var file = BoltFile.Open(path);
         if (file.Buckets.Contains(KeyBucket) && file.Buckets.Contains(MetaBucket))
-            return new(file);
+            return new(path, file);
         file.Dispose();
         throw new StorageException(
             $"{path}: this is a bbolt file, but no snapshot of etcd: it has no buckets '{KeyBucket}' and '{MetaBucket}'"
@@ -53,9 +54,17 @@ public sealed class SnapshotArchive : IDisposable
 
     public IEnumerable<BackendPair> Read(string bucket) => file.Read(bucket);
 
-    /// <summary>Reads everything.</summary>
+    /// <summary>Reads every page, and rejects the malformed rows that a restore would reject.</summary>
     public SnapshotStatus Status()
     {
+        try
+        {
+            BackendRows.Validate(Read);
+        }
+        catch (BackendFormatException e)
+        {
+            throw new StorageException($"{path}: the snapshot cannot be restored: {e.Message}", e);
+        }
         var (crc, keys, revision, version) = (Crc32C.Start, 0L, 0L, "");
         foreach (var bucket in file.Buckets)
         {
