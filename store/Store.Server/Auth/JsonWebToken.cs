@@ -74,17 +74,12 @@ static class JsonWebToken
             || Decode(signature) is not { } signed
         )
             return null;
+        if (!JsonText.IsValid(headJson) || !JsonText.IsValid(bodyJson))
+            return null;
         if (MethodIn(headJson) != key.Method || !key.Verify(Encoding.ASCII.GetBytes($"{head}.{body}"), signed))
             return null;
-        try
-        {
-            using var json = JsonDocument.Parse(bodyJson);
-            return json.RootElement.ValueKind == JsonValueKind.Object ? ClaimsIn(json.RootElement, now) : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        using var json = JsonDocument.Parse(bodyJson);
+        return json.RootElement.ValueKind == JsonValueKind.Object ? ClaimsIn(json.RootElement, now) : null;
     }
 
     static TokenClaims? ClaimsIn(JsonElement claims, DateTimeOffset now)
@@ -134,20 +129,13 @@ static class JsonWebToken
 
     static string? MethodIn(byte[] head)
     {
-        try
-        {
-            using var json = JsonDocument.Parse(head);
-            return
-                json.RootElement.ValueKind == JsonValueKind.Object
-                && json.RootElement.TryGetProperty("alg", out var method)
-                && method.ValueKind == JsonValueKind.String
-                ? method.GetString()
-                : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        using var json = JsonDocument.Parse(head);
+        return
+            json.RootElement.ValueKind == JsonValueKind.Object
+            && json.RootElement.TryGetProperty("alg", out var method)
+            && method.ValueKind == JsonValueKind.String
+            ? method.GetString()
+            : null;
     }
 
     static byte[]? Decode(string text) => Base64Url.IsValid(text) ? Base64Url.DecodeFromChars(text) : null;

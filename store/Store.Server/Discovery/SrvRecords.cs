@@ -19,7 +19,8 @@ sealed class SrvRecords(IReadOnlyList<IPEndPoint> servers, params IReadOnlyList<
         HeaderBytes = 12,
         SrvType = 33,
         InternetClass = 1,
-        NameJumpsMax = 64;
+        NameJumpsMax = 64,
+        NameBytesMax = 255;
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     /// <summary>Those of the system.</summary>
@@ -140,14 +141,14 @@ sealed class SrvRecords(IReadOnlyList<IPEndPoint> servers, params IReadOnlyList<
         await stream.ReadExactlyAsync(length, cancellationToken);
         var answer = new byte[BinaryPrimitives.ReadUInt16BigEndian(length)];
         await stream.ReadExactlyAsync(answer, cancellationToken);
-        return answer.Length >= HeaderBytes ? answer : throw new IOException("the answer is too short");
+        return answer;
     }
 
     /// <summary>By priority, then in the order of the answer.</summary>
-    static ImmutableArray<SrvTarget> Read(ReadOnlySpan<byte> answer)
+    internal static ImmutableArray<SrvTarget> Read(ReadOnlySpan<byte> answer)
     {
         const int NoSuchName = 3;
-        var code = answer[3] & 15;
+        var code = answer.Length >= HeaderBytes ? answer[3] & 15 : throw new IOException("the response is too short");
         if (code == NoSuchName)
             return [];
         if (code != 0)
@@ -199,7 +200,7 @@ sealed class SrvRecords(IReadOnlyList<IPEndPoint> servers, params IReadOnlyList<
     static string Name(ReadOnlySpan<byte> answer, int at)
     {
         var labels = new List<string>();
-        for (var jumps = 0; answer[at] != 0; )
+        for (var (jumps, bytes) = (0, 0); answer[at] != 0; )
         {
             if (answer[at] >= 0xC0)
             {
@@ -209,6 +210,8 @@ sealed class SrvRecords(IReadOnlyList<IPEndPoint> servers, params IReadOnlyList<
                 continue;
             }
 
+            if ((bytes += 1 + answer[at]) > NameBytesMax)
+                throw new IOException($"a name in the response has more than {NameBytesMax} bytes");
             labels.Add(Encoding.ASCII.GetString(answer.Slice(at + 1, answer[at])));
             at += 1 + answer[at];
         }

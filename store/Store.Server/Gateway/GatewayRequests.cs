@@ -12,10 +12,20 @@ sealed class GatewayRequests(MethodDescriptor method, JsonValues values, Gateway
     public async ValueTask<(IMessage? Request, Status? Problem)> FirstAsync(HttpContext http)
     {
         using var arrival = ConnectedClient.Arrive(http);
-        var (request, problem) = await NextAsync(http.RequestAborted);
-        if (request is null && problem is null && !method.IsClientStreaming)
-            request = method.InputType.Parser.ParseFrom(ByteString.Empty);
-        return (request, problem);
+        try
+        {
+            var (request, problem) = await NextAsync(http.RequestAborted);
+            if (request is null && problem is null && !method.IsClientStreaming)
+                request = method.InputType.Parser.ParseFrom(ByteString.Empty);
+            return (request, problem);
+        }
+        // The HTTP framing of the body is malformed, so no further request can be read from the connection.
+        catch (IOException exception) when (!http.RequestAborted.IsCancellationRequested)
+        {
+            if (!http.Response.HasStarted && HttpProtocol.IsHttp11(http.Request.Protocol))
+                http.Response.Headers.Connection = "close";
+            return (null, new Status(StatusCode.InvalidArgument, $"cannot read the request body: {exception.Message}"));
+        }
     }
 
     /// <summary>The first, and of a stream each further one as it comes. OK at the end, or what was wrong.</summary>

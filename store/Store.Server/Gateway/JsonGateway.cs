@@ -36,7 +36,8 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
         catch (Exception exception)
             when (http.RequestAborted.IsCancellationRequested && exception is OperationCanceledException or IOException)
         {
-            // Nobody to tell.
+            // The client is gone. Kestrel would still try to read a next request, in the middle of this one.
+            http.Abort();
         }
     }
 

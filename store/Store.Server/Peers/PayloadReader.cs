@@ -41,7 +41,9 @@ struct PayloadReader(ReadOnlyMemory<byte> payload)
     /// side.</summary>
     public T Name<T>()
         where T : struct, Enum =>
-        Enum.TryParse<T>(Text(), out var value) ? value : throw new InvalidDataException($"unknown {typeof(T).Name}");
+        Enum.TryParse<T>(Text(), out var value) && Enum.IsDefined(value)
+            ? value
+            : throw new InvalidDataException($"unknown {typeof(T).Name}");
 
     public string Text() => System.Text.Encoding.UTF8.GetString(Bytes().Span);
 

@@ -51,9 +51,8 @@ sealed class ClientStream : IDisposable
             throw StatusMapping.ToException(StoreError.InvalidClientApiVersion);
         if (loop.IsLearner && !servedByLearners)
             throw StatusMapping.ToException(StoreError.NotSupportedForLearner);
-        var needsLeader = context.RequestHeaders.Any(entry =>
-            entry is { IsBinary: false, Key: "hasleader", Value: "true" }
-        );
+        // Not context.RequestHeaders, which throws if any header is not valid gRPC metadata.
+        var needsLeader = context.GetHttpContext().Request.Headers["hasleader"].Contains("true");
         if (needsLeader && !leaderLoss.HasLeader)
             throw StatusMapping.ToException(StoreError.NoLeader);
         // The token first: a verdict that comes between is then noticed by one or the other.

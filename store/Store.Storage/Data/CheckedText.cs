@@ -85,6 +85,14 @@ sealed class CheckedLines(string path, IReadOnlyList<(string Name, string Value)
             ? number
             : throw new StorageException($"{path}: '{value}' is not a number");
 
+    /// <summary>Whether the value can only name an entry of one directory.</summary>
+    internal static bool IsFileName(string value) =>
+        value is { Length: > 0 and < 100 } and not ['.', ..]
+        && value.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
+
+    internal string FileName(string value) =>
+        IsFileName(value) ? value : throw new StorageException($"{path}: '{value}' is not a valid file name");
+
     internal void RequireFormat(ulong known)
     {
         if (Number("format") is var format && format != known)

@@ -69,7 +69,7 @@ sealed class StateFolders
         InstalledSnapshot? installed = null;
         if (lines.TextOrNull("installed")?.Split(' ') is [var index, var term])
             installed = new(new(lines.Parse(index)), new(lines.Parse(term)));
-        return new(folder, Path.Combine(folder, lines.Text("folder")), installed);
+        return new(folder, Path.Combine(folder, lines.FileName(lines.Text("folder"))), installed);
     }
 
     internal string NewEngine() => Next(EnginePrefix);

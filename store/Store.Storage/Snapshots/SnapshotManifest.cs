@@ -81,6 +81,10 @@ sealed record SnapshotManifest(SnapshotMetadata Metadata, IReadOnlyList<Snapshot
     static SnapshotPart ReadPart(CheckedLines lines, string line)
     {
         var words = line.Split(' ', 3);
-        return new(words[^1], (long)lines.Parse(words[1]), (uint)lines.Parse(words[0], hexadecimal: true));
+        return new(
+            lines.FileName(words[^1]),
+            (long)lines.Parse(words.ElementAtOrDefault(1) ?? ""),
+            (uint)lines.Parse(words[0], hexadecimal: true)
+        );
     }
 }

@@ -77,7 +77,12 @@ sealed class SnapshotReceiver(string folder) : IDisposable
         foreach (var line in lines.All("part"))
         {
             var words = line.Split(' ', 3);
-            if (words.Length != 3 || !IsPlainName(words[2]) || !names.Add(words[2]))
+            if (
+                words.Length != 3
+                || !CheckedLines.IsFileName(words[2])
+                || words[2] == SnapshotManifest.Name
+                || !names.Add(words[2])
+            )
                 throw Broken($"names the file '{words[^1]}'");
             expected.Add(new(words[2], (long)lines.Parse(words[1]), 0));
         }
@@ -85,12 +90,6 @@ sealed class SnapshotReceiver(string folder) : IDisposable
         foreach (var path in kept.Keys.Where(name => !names.Contains(name)).Select(name => Path.Combine(folder, name)))
             Disk.Try(path, "cannot be deleted", () => File.Delete(path));
     }
-
-    static bool IsPlainName(string name) =>
-        name.Length is > 0 and < 100
-        && name != SnapshotManifest.Name
-        && name[0] != '.'
-        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 
     SafeFileHandle OpenPart()
     {

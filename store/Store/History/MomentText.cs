@@ -102,7 +102,9 @@ static class MomentText
     static Moment At(DateTimeOffset time) => new() { TimeMs = time.ToUnixTimeMilliseconds() };
 
     static TimeSpan? Age(string text) =>
-        text.EndsWith('d') && int.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var days)
+        text.EndsWith('d')
+        && int.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var days)
+        && days <= TimeSpan.MaxValue.Days
             ? TimeSpan.FromDays(days)
         : FlagSyntax.Duration(text) is { } age && age >= TimeSpan.Zero ? age
         : null;

@@ -32,13 +32,24 @@ public sealed class FuzzTests(ITestOutputHelper output)
         "MoveLeader",
     ];
 
+    /// <summary>These wait for other clients, so the test cancels them.</summary>
+    static readonly string[] Blocking = ["Lock", "Campaign", "Observe"];
+
     /// <summary>A prefix of a kind that does not exist.</summary>
     static readonly byte[] NoMessage = [9, 0, 0, 0, 0];
 
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static IEnumerable<MethodDescriptor> Methods =>
-        RpcReflection.Descriptor.Services.SelectMany(service => service.Methods);
+        new[]
+        {
+            RpcReflection.Descriptor,
+            Store.Protocol.History.HistoryReflection.Descriptor,
+            Store.Protocol.V3lockpb.LockReflection.Descriptor,
+            Store.Protocol.V3electionpb.ElectionReflection.Descriptor,
+        }
+            .SelectMany(file => file.Services)
+            .SelectMany(service => service.Methods);
 
     [Fact]
     public Task Requests_of_any_content_are_answered() =>
@@ -55,6 +66,44 @@ public sealed class FuzzTests(ITestOutputHelper output)
                     var body = Prefixed(random.Next(2) == 0 ? message : messages.Damage(message));
                     // A watch outlives its last request, as in etcd: something that is no message ends it.
                     await CallAsync(http, method, method.IsClientStreaming ? [.. body, .. NoMessage] : body);
+                }
+            }
+        );
+
+    [Fact]
+    public Task Gateway_requests_with_malformed_json_or_framing_are_rejected() =>
+        TormentAsync(
+            async (member, random) =>
+            {
+                (string Path, MessageDescriptor Type)[] routes =
+                [
+                    ("kv/txn", TxnRequest.Descriptor),
+                    ("watch", WatchRequest.Descriptor),
+                    ("lock/lock", Store.Protocol.V3lockpb.LockRequest.Descriptor),
+                    ("election/proclaim", Store.Protocol.V3electionpb.ProclaimRequest.Descriptor),
+                    ("history/difference", Store.Protocol.History.DifferenceRequest.Descriptor),
+                ];
+                var messages = new RandomMessages(random);
+                for (var n = 0; n < Cases / 4; n++)
+                {
+                    var (path, type) = routes[random.Next(routes.Length)];
+                    var json = Encoding.UTF8.GetBytes(JsonFormatter.Default.Format(messages.Of(type)));
+                    byte[] chunks = [.. Encoding.ASCII.GetBytes($"{json.Length:x}\r\n"), .. json, .. "\r\n0\r\n\r\n"u8];
+                    var (framing, body) = random.Next(3) switch
+                    {
+                        0 => ($"Content-Length: {json.Length}", json),
+                        1 => ("Transfer-Encoding: chunked", chunks),
+                        _ => ("Transfer-Encoding: chunked", [(byte)'x', .. chunks]),
+                    };
+                    var head = Encoding.ASCII.GetBytes(
+                        $"POST /v3/{path} HTTP/1.1\r\nHost: localhost\r\n{framing}\r\n\r\n"
+                    );
+                    using var connection = await RawConnection.OpenAsync(member.ClientPort, Cancellation);
+                    await connection.TrySendAsync((byte[])[.. head, .. messages.Damage(body)], Cancellation);
+                    // Without a pause, the member would usually see the end of the connection first.
+                    await Task.Delay(5, Cancellation);
+                    connection.Finish();
+                    await EndsAsync(connection);
                 }
             }
         );
@@ -303,9 +352,12 @@ public sealed class FuzzTests(ITestOutputHelper output)
         };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/grpc");
         request.Headers.TE.Add(new("trailers"));
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        if (Blocking.Contains(method.Name))
+            waiting.CancelAfter(TimeSpan.FromMilliseconds(100));
         try
         {
-            using var response = await http.SendAsync(request, Cancellation);
+            using var response = await http.SendAsync(request, waiting.Token);
             var status =
                 (
                     response.TrailingHeaders.TryGetValues("grpc-status", out var values)
@@ -324,6 +376,11 @@ public sealed class FuzzTests(ITestOutputHelper output)
             when (exception.HttpRequestError is HttpRequestError.HttpProtocolError or HttpRequestError.Unknown)
         {
             return 13;
+        }
+        catch (OperationCanceledException)
+            when (waiting.IsCancellationRequested && !Cancellation.IsCancellationRequested)
+        {
+            return 1;
         }
         catch (TaskCanceledException exception) when (!Cancellation.IsCancellationRequested)
         {

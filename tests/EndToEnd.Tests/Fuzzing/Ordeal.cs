@@ -23,7 +23,7 @@ sealed class Ordeal(MemberProcess member)
     public static int Cases { get; } = Setting("FUZZ_CASES", 200);
 
     /// <summary>FUZZ_SEED: which.</summary>
-    static int Seed { get; } = Setting("FUZZ_SEED", 1);
+    public static int Seed { get; } = Setting("FUZZ_SEED", 1);
 
     /// <summary>Of a cluster that is one member, started for this.</summary>
     /// <param name="certificates">For TLS everywhere; null is in clear.</param>
@@ -51,6 +51,8 @@ sealed class Ordeal(MemberProcess member)
             throw new InvalidOperationException($"FUZZ_SEED={Seed}: {exception.Message}\n{cluster.Logs()}", exception);
         }
     }
+
+    public static bool IsStackTrace(string line) => line.Contains("   at ", StringComparison.Ordinal);
 
     static int Setting(string name, int otherwise) =>
         int.TryParse(Environment.GetEnvironmentVariable(name), out var value) ? value : otherwise;
@@ -91,6 +93,7 @@ sealed class Ordeal(MemberProcess member)
             .Where(line =>
                 line.Contains("the member cannot go on", StringComparison.Ordinal)
                 || line.Contains("a request failed unexpectedly", StringComparison.Ordinal)
+                || IsStackTrace(line)
             );
         Assert.True(!failures.Any(), failures.FirstOrDefault());
         return (served, slowest, member.ResidentBytes() - bytes);

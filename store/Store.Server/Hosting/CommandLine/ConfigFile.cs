@@ -71,7 +71,7 @@ static class ConfigFile
     {
         foreach (var (key, node) in content.Children)
         {
-            var plain = Name(path, key);
+            var plain = ((YamlScalarNode)key).Value ?? "";
             var name = section.Name.Length == 0 ? plain : $"{section.Name}.{plain}";
             if (
                 Sections.FirstOrDefault(inner => inner.Name == name) is { } known
@@ -121,7 +121,7 @@ static class ConfigFile
         {
             using var text = new StreamReader(path);
             var yaml = new YamlStream();
-            yaml.Load(text);
+            yaml.Load(new ShallowYaml(new Parser(text)));
             return yaml.Documents is []
                 ? []
                 : yaml.Documents[0].RootNode as YamlMappingNode
@@ -133,15 +133,16 @@ static class ConfigFile
                 $"--config-file {path} is not YAML at line {exception.Start.Line}: {exception.Message}"
             );
         }
+        // YamlDotNet reports some syntax errors with these, and without a position.
+        catch (Exception exception) when (exception is ArgumentException or InvalidOperationException)
+        {
+            throw new FlagException($"--config-file {path} is not valid YAML; check its brackets and indentation");
+        }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new FlagException($"--config-file {path} cannot be read: {exception.Message}");
         }
     }
-
-    static string Name(string path, YamlNode key) =>
-        (key as YamlScalarNode)?.Value
-        ?? throw new FlagException($"--config-file {path} has a key at line {key.Start.Line} that is no name");
 
     /// <summary>Empty for what says nothing: an empty value is no value, as Go has it.</summary>
     static string Value(string path, string name, Flag flag, YamlNode node)
