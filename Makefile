@@ -8,7 +8,7 @@ export DOTNET_SKIP_WORKLOAD_INTEGRITY_CHECK = 1
 # Analyzers take longer than the compiler. They are heard where all is built at once: in the solution, by `make test`.
 PUBLISH = dotnet publish -c $(CONFIGURATION) --use-current-runtime --no-self-contained -p:RunAnalyzers=false -v q --nologo
 
-.PHONY: help sdk build plugin next-format test test-all soak demo demo-down bench images release crds format
+.PHONY: help sdk build plugin next-format test test-all soak fuzz demo demo-down bench images release crds format
 
 help:
 	@printf '%s\n' \
@@ -17,6 +17,7 @@ help:
 	  'make test       the tests that take ten minutes together; the last line counts them' \
 	  'make test-all   every test, also of whole clusters beside etcd: half an hour' \
 	  'make soak       the tests that search at random or under load, at their full length: some hours' \
+	  'make fuzz       coverage-guided fuzzing of every parser of untrusted input: ten minutes for each of ten targets' \
 	  'make bench      the store beside etcd, in ratios (BENCH_ARGS="--quick" for a short run)' \
 	  'make next-format  out/store-next/store, the other side of the tests of upgrades' \
 	  'make build      out/store/store and out/operator/store-operator' \
@@ -70,7 +71,11 @@ soak: export RESTORE_WALKS ?= 50
 soak: export HOSTILE_SECONDS ?= 60
 soak: export EXPLICIT ?= on
 soak: export SUITE_MINUTES ?= 600
-soak: test-all
+soak: test-all fuzz
+
+fuzz: sdk
+	dotnet build tests/Store.Fuzz -c Release -p:RunAnalyzers=false -v q --nologo
+	@.ci/fuzz
 
 sdk:
 	@.ci/sdk

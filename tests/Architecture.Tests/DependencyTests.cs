@@ -20,6 +20,7 @@ public sealed class DependencyTests
         ["Operator.Controller"] = ["Operator.Core", "Store.Protocol", "Store.Trust"],
         ["Operator.Cli"] = ["Operator.Core", "Store.Trust"],
         ["Store.Simulation"] = ["Store.State", "Store.Raft"],
+        ["Store.Fuzz"] = ["Store"],
     };
 
     public static TheoryData<string> ProductProjects =>
@@ -45,9 +46,11 @@ public sealed class DependencyTests
             select $"{project.Name}: {link.Attribute("Include")!.Value}"
         );
 
-    [Fact]
-    public void The_simulator_sees_the_cores_alone() =>
-        Assert.Empty(Repository.Projects["Store.Simulation"].References.Except(Allowed["Store.Simulation"]));
+    [Theory]
+    [InlineData("Store.Simulation")]
+    [InlineData("Store.Fuzz")]
+    public void A_test_tool_references_only_what_it_tests(string name) =>
+        Assert.Empty(Repository.Projects[name].References.Except(Allowed[name]));
 
     [Theory]
     [InlineData("Store.Raft")]

@@ -1,0 +1,19 @@
+namespace Store.Fuzz;
+
+/// <summary>Packs a list into one input. Unlike length prefixes, separators survive insertions and deletions.</summary>
+static class Records
+{
+    public static ReadOnlySpan<byte> Separator => [0xF5, (byte)'|', 0xF5];
+
+    public static byte[] Join(params IEnumerable<byte[]> records) =>
+        [.. records.SelectMany((record, index) => index == 0 ? record : [.. Separator, .. record])];
+
+    /// <summary>Returns at least one record.</summary>
+    public static List<byte[]> Split(byte[] input)
+    {
+        List<byte[]> records = [];
+        foreach (var range in input.AsSpan().Split(Separator))
+            records.Add(input[range]);
+        return records;
+    }
+}

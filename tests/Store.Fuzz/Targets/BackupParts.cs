@@ -1,0 +1,30 @@
+using Store.Agent;
+
+namespace Store.Fuzz;
+
+/// <summary>An unencrypted part of a backup: a header and a Zstandard frame.</summary>
+sealed class BackupParts : Parser
+{
+    public override IEnumerable<byte[]> Seeds()
+    {
+        using var encoder = new PartEncoder(key: null, "backup");
+        foreach (var count in new[] { 0, 3, 300 })
+        {
+            _ = encoder.Add(Utf8(string.Join(' ', Enumerable.Range(0, count).Select(number => number * number))));
+            yield return encoder.Finish(number: 0);
+        }
+    }
+
+    public override void Run(byte[] input)
+    {
+        try
+        {
+            var bytes = PartCodec.Decode(input, key: null, "backup", number: 0).Sum(piece => (long)piece.Length);
+            Require(bytes <= PartCodec.PlainBytesMax, "the content of a part is bounded");
+        }
+        catch (BackupException)
+        {
+            // Rejected.
+        }
+    }
+}

@@ -1,0 +1,80 @@
+using System.Buffers;
+using Google.Protobuf;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.Raft;
+using Store.State;
+
+namespace Store.Fuzz;
+
+/// <summary>
+/// Records: encoded commands, as a peer forwards them. Those that pass validation are applied to a state, which must
+/// then reopen with the same content and restore from its own snapshot.
+/// </summary>
+sealed class Commands : Parser
+{
+    const int OperationsMax = 128;
+
+    public override long AllocatedBytesMax(int inputBytes) => (8 << 20) + 16_384L * inputBytes;
+
+    public override IEnumerable<byte[]> Seeds()
+    {
+        var enable = new Command { AuthEnable = new() }.ToByteArray();
+        foreach (var field in Command.Descriptor.Oneofs[0].Fields)
+        foreach (var operation in SampleMessages.Of(field.MessageType))
+        {
+            var command = new Command { RequestId = 1 };
+            field.Accessor.SetValue(command, operation);
+            yield return command.ToByteArray();
+            (command.Username, command.AuthRevision, command.QuotaBytes) = ("root", 5, 1000);
+            yield return Records.Join(enable, command.ToByteArray());
+        }
+        yield return Records.Join(SampleState.Commands.Select(command => command.ToByteArray()));
+    }
+
+    public override void Run(byte[] input)
+    {
+        var engine = new MemoryEngine(forgets: false);
+        var state = SampleState.Create(engine);
+        foreach (var record in Records.Split(input))
+        {
+            CompareDecoders(record);
+            if (ProposalCheck.FlawOf(new(EntryKind.Normal, record), OperationsMax) is not null)
+                continue;
+            var command = LoggedCommand.TryRead(record);
+            Require(command is not null, "protobuf reads every accepted command");
+            _ = state.View.Weigh(command!, costMax: 1 << 20);
+            if (command!.Txn is { } transaction)
+                _ = state.View.Txn(transaction);
+            SampleState.Apply(state, record);
+        }
+        var reopened = SampleState.Open(engine);
+        Require(reopened.View.HashKv(default) == state.View.HashKv(default), "a restart preserves the content");
+        RestoreSnapshot(state.View);
+        SampleState.Exercise(reopened);
+    }
+
+    /// <summary>The handwritten decoders must agree with protobuf.</summary>
+    static void CompareDecoders(byte[] message)
+    {
+        _ = LoggedCommand.IsOfLaterVersion(message);
+        _ = TxnParts.Exceed(new ReadOnlySequence<byte>(message), most: 8);
+        if (!PutFields.TryRead(message, out var put))
+            return;
+        var parsed = PutRequest.Parser.ParseFrom(message);
+        Require(
+            put.Key.SequenceEqual(parsed.Key.Span)
+                && put.Value.SequenceEqual(parsed.Value.Span)
+                && (put.Lease, put.PrevKv) == (parsed.Lease, parsed.PrevKv)
+                && (put.IgnoreValue, put.IgnoreLease) == (parsed.IgnoreValue, parsed.IgnoreLease),
+            "both decoders read the same put"
+        );
+    }
+
+    static void RestoreSnapshot(StateView view)
+    {
+        using var pinned = view.Pin();
+        var buckets = EtcdBackend.Of(pinned).ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs);
+        _ = StateRestore.Run(name => buckets[name], new(0, MarkCompacted: false), new MemoryEngine(forgets: false));
+    }
+}

@@ -1,0 +1,109 @@
+using Store.Server;
+
+namespace Store.Fuzz;
+
+/// <summary>The YAML of --config-file.</summary>
+sealed class ConfigFiles : Parser
+{
+    public override IEnumerable<string> Words =>
+        [
+            .. CommandLine.MemberFlags.Select(flag => $"\n{flag}: "),
+            "&a ",
+            "*a",
+            "!!str ",
+            "<<: ",
+            "---\n",
+            "? ",
+            "|\n ",
+        ];
+
+    /// <summary>Each unknown key is compared with every flag, to suggest the nearest.</summary>
+    public override long AllocatedBytesMax(int inputBytes) => (8 << 20) + 65_536L * inputBytes;
+
+    public override IEnumerable<byte[]> Seeds() =>
+        [
+            Utf8(
+                """
+                name: &name 'a'
+                quota-backend-bytes: 8.589934592e+09
+                grpc-keepalive-timeout: 20000000000
+                enable-pprof: yes
+                log-outputs: [stderr, *name]
+                client-transport-security:
+                  auto-tls: false
+                discovery-config: {client: {auth: {username: "a\u0041"}}}
+                unknown: |
+                  text
+                """
+            ),
+        ];
+
+    public override void Run(byte[] input) =>
+        _ = CommandLine.Parse(["--config-file", Scratch.Write("config.yaml", input)], _ => null);
+}
+
+/// <summary>The flags of a member, separated by zero bytes.</summary>
+sealed class Flags : Parser
+{
+    public override IEnumerable<string> Words =>
+        [
+            .. CommandLine.MemberFlags.Select(flag => $"\0--{flag}="),
+            "9223372036854775807",
+            "99999999h",
+            "9999TiB",
+            "-1",
+        ];
+
+    public override IEnumerable<byte[]> Seeds() =>
+        [
+            .. FlagTable.All.Select(flag => Utf8($"--{flag.Name}={flag.Default}")),
+            Utf8(
+                "--name=a\0--initial-cluster=a=http://[::1]:1,b=unix://b:2\0"
+                    + "--initial-advertise-peer-urls=http://[::1]:1"
+            ),
+            Utf8("--auth-token=jwt,sign-method=HS256,priv-key=key,ttl=10m"),
+            Utf8("--auto-compaction-mode=periodic\0--auto-compaction-retention=1h30m"),
+            Utf8(
+                "--feature-gates=InitialCorruptCheck=true\0--cors=http://a:1,*\0--cipher-suites=TLS_AES_128_GCM_SHA256"
+            ),
+            Utf8(
+                "--enable-log-rotation\0--log-outputs=a.log\0"
+                    + "--log-rotation-config-json={\"maxsize\":1,\"compress\":true}"
+            ),
+        ];
+
+    public override void Run(byte[] input) => _ = CommandLine.Parse(Text(input).Split('\0'), _ => null);
+}
+
+/// <summary>A revision, age or time, as in `store restore --to`.</summary>
+sealed class TimeExpressions : Parser
+{
+    public override IEnumerable<byte[]> Seeds() =>
+        "48212 1h30m 1.5µs 2d 20:34 2026-11-27 2026-11-27T20:34:00.5+01:00 0001-01-01T00:00Z".Split(' ').Select(Utf8);
+
+    public override void Run(byte[] input) => _ = MomentText.Is(Text(input));
+}
+
+/// <summary>A DNS response to the SRV query of --discovery-srv.</summary>
+sealed class SrvResponses : Parser
+{
+    public override IEnumerable<byte[]> Seeds()
+    {
+        byte[] header = [0, 1, 0x81, 0x80, 0, 1, 0, 2, 0, 0, 0, 0];
+        byte[] question = [1, (byte)'a', 3, .. "com"u8, 0, 0, 33, 0, 1];
+        byte[] answer = [0xC0, 12, 0, 33, 0, 1, 0, 0, 0, 60, 0, 10, 0, 1, 0, 1, 9, 76, 1, (byte)'m', 0xC0, 12];
+        yield return [.. header, .. question, .. answer, .. answer];
+    }
+
+    public override void Run(byte[] input)
+    {
+        try
+        {
+            _ = SrvRecords.Read(input);
+        }
+        catch (IOException)
+        {
+            // Rejected.
+        }
+    }
+}

@@ -1,0 +1,62 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Text.Json;
+using Google.Protobuf;
+using Store.Server;
+
+namespace Store.Fuzz;
+
+/// <summary>Records: the path of a gateway method, then the pieces in which the request body arrives.</summary>
+sealed class GatewayJson : Parser
+{
+    public override IEnumerable<string> Words =>
+        ["null", "true", "\"\"", "{}", "[]", "1e9", "-0.0", "\\ud800", "\\u0000", "9223372036854775808", "=="];
+
+    public override IEnumerable<byte[]> Seeds() =>
+        from path in GatewayRoutes.Paths
+        from message in SampleMessages.Of(GatewayRoutes.Find(path)!.InputType)
+        select Records.Join(Utf8(path), Json(message));
+
+    public static byte[] Json(IMessage message)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(buffer, MessageWriter.Options))
+            MessageWriter.Write(json, message);
+        return buffer.WrittenSpan.ToArray();
+    }
+
+    public override void Run(byte[] input)
+    {
+        var records = Records.Split(input);
+        if (GatewayRoutes.Find(Text(records[0])) is not { } method)
+            return;
+        // Inline scheduling makes the reader parse each piece before the next is written.
+        var body = new Pipe(new(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
+        var reading = ReadAsync(body.Reader, method.InputType);
+        foreach (var piece in records.Skip(1))
+            _ = body.Writer.WriteAsync(piece).AsTask().GetAwaiter().GetResult();
+        body.Writer.Complete();
+        reading.GetAwaiter().GetResult();
+    }
+
+    static async Task ReadAsync(PipeReader body, Google.Protobuf.Reflection.MessageDescriptor type)
+    {
+        const int PartsMax = 8192;
+        using var values = new JsonValues(body, new(Bytes: 8 << 10, TimeSpan.FromHours(1)), TimeProvider.System);
+        try
+        {
+            while (await values.NextAsync(CancellationToken.None) is { } value)
+            {
+                using var document = value;
+                var message = MessageReader.Read(type, document.RootElement, PartsMax);
+                using var written = JsonDocument.Parse(Json(message));
+                var again = MessageReader.Read(type, written.RootElement, PartsMax);
+                Require(message.Equals(again), "a message survives a round trip through JSON");
+            }
+        }
+        catch (Exception exception) when (exception is FormatException or MessageTooLargeException)
+        {
+            // Rejected.
+        }
+    }
+}

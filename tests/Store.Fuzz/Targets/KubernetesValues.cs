@@ -1,0 +1,123 @@
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Store.Server;
+
+namespace Store.Fuzz;
+
+/// <summary>A stored value as protobuf or JSON, or as two records: "apiVersion kind" and the protobuf body.</summary>
+sealed class KubernetesValues : Parser
+{
+    const int SeedDepth = 4;
+
+    static readonly string[] Kinds =
+    [
+        "v1 Pod",
+        "v1 Service",
+        "v1 Secret",
+        "v1 PersistentVolume",
+        "v1 PersistentVolumeClaim",
+        "batch/v1 Job",
+        "apps/v1 ControllerRevision",
+        "certificates.k8s.io/v1 CertificateSigningRequest",
+        "example.com/v1 Unknown",
+    ];
+
+    public override IEnumerable<string> Words => ["null", "{}", "[]", "\"\"", "1e999", "\\ud800", "\\n", "\"a\":1,"];
+
+    public override IEnumerable<byte[]> Seeds()
+    {
+        foreach (var kind in Kinds)
+        {
+            var words = kind.Split(' ');
+            var body = Message(KubernetesSchema.MessageOf(words[0], words[1]) ?? KubernetesSchema.UnknownKind, 0);
+            yield return Records.Join(Utf8(kind), body);
+            yield return Utf8(KubernetesObject.Read(ByteString.CopyFrom(Envelope(kind, body)))!.ToJsonString());
+        }
+        yield return Envelope(
+            "v1 ConfigMap",
+            Field(2, [.. Field(1, Utf8("a")), .. Field(2, Utf8("x\ny\n\U0001F600"))])
+        );
+        yield return Utf8(
+            """
+            {"apiVersion":"apiextensions.k8s.io/v1beta1","kind":"CustomResourceDefinition","metadata":{"name":"a"},
+            "spec":{"validation":{},"versions":[{"name":"v1"}],"additionalPrinterColumns":[{"JSONPath":".a"}],
+            "conversion":{"webhookClientConfig":{}}}}
+            """
+        );
+    }
+
+    public override void Run(byte[] input)
+    {
+        var value = ByteString.CopyFrom(
+            Records.Split(input) is [var kind, var body] ? Envelope(Text(kind), body) : input
+        );
+        _ = YamlValue.Of(value);
+        if (KubernetesObject.Read(value) is { } found)
+            PrepareForApply(found);
+    }
+
+    /// <summary>The steps of `store restore` that need no member.</summary>
+    static void PrepareForApply(JsonObject found)
+    {
+        _ = KubernetesObject.IsOfUnknownKind(found);
+        _ = ChosenObjects.IsBeingDeleted(found);
+        _ = ClaimedVolumes.WentWithItsDisk(found);
+        _ = ClaimedVolumes.WaysToKeep(found);
+        _ = ServiceAddresses.RemoveChosen(found);
+        _ = CrdConversion.TryConvertToV1(found);
+        TiesToThen.Remove(found);
+        _ = TiesToThen.RemoveUnknown(found);
+        _ = found.ToJsonString();
+        _ = Yaml.Of(found);
+    }
+
+    static byte[] Envelope(string type, byte[] body)
+    {
+        var words = type.Split(' ', 2);
+        return
+        [
+            .. "k8s\0"u8,
+            .. Field(1, [.. Field(1, Utf8(words[0])), .. Field(2, Utf8(words[^1]))]),
+            .. Field(2, body),
+        ];
+    }
+
+    /// <summary>Sets every field near the root, and the first three fields further down.</summary>
+    static byte[] Message(string type, int depth) =>
+        [
+            .. KubernetesSchema
+                .FieldsOf(type)
+                .Take(
+                    depth < 2 ? int.MaxValue
+                    : depth < SeedDepth ? 3
+                    : 0
+                )
+                .SelectMany(field =>
+                    field.Shape == FieldShape.Map
+                        ? Field(field.Number, [.. Field(1, Utf8("key")), .. Value(2, field.Type, depth)])
+                        : Value(field.Number, field.Type, depth)
+                ),
+        ];
+
+    static byte[] Value(int number, string type, int depth) =>
+        type switch
+        {
+            "b" or "i" or "d" => [.. Varint((ulong)number << 3), 1],
+            "s" or "y" => Field(number, Utf8("a")),
+            "resource.Quantity" => Field(number, Field(1, Utf8("1Gi"))),
+            "meta.v1.Time" or "meta.v1.MicroTime" => Field(number, [8, .. Varint(1_800_000_000)]),
+            "intstr.IntOrString" => Field(number, [8, 0, 16, 80]),
+            "meta.v1.FieldsV1" or "runtime.RawExtension" => Field(number, Field(1, Utf8("""{"f:spec":{"f:a":{}}}"""))),
+            _ => Field(number, Message(type, depth + 1)),
+        };
+
+    static byte[] Field(int number, byte[] content) =>
+        [.. Varint((ulong)number << 3 | 2), .. Varint((ulong)content.Length), .. content];
+
+    static byte[] Varint(ulong number)
+    {
+        var bytes = new byte[State.Varint.Size(number)];
+        _ = State.Varint.Write(bytes.AsSpan(), number);
+        return bytes;
+    }
+}

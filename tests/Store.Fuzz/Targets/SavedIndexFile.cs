@@ -1,0 +1,27 @@
+using Store.State;
+using Store.Storage;
+
+namespace Store.Fuzz;
+
+/// <summary>
+/// The file of the saved key index. Its checksums are not repaired: a piece with a valid checksum is trusted like the
+/// RocksDB files beside it, and used as memory without decoding.
+/// </summary>
+sealed class SavedIndexFile : Parser
+{
+    public override IEnumerable<byte[]> Seeds()
+    {
+        var directory = Directory.CreateDirectory(Scratch.PathOf("saved")).FullName;
+        SavedPieces.Write(directory, SampleState.Create(new MemoryEngine()).View.Index());
+        yield return File.ReadAllBytes(Path.Combine(directory, SavedPieces.FileName));
+    }
+
+    public override void Run(byte[] input)
+    {
+        var engine = new MemoryEngine(forgets: false);
+        var expected = SampleState.Create(engine).View.HashKv(default);
+        _ = Scratch.Write($"saved/{SavedPieces.FileName}", input);
+        engine.Save(SavedPieces.Read(Scratch.PathOf("saved")).Select(piece => (ReadOnlyMemory<byte>)piece));
+        Require(SampleState.Open(engine).View.HashKv(default) == expected, "a corrupt index is not used");
+    }
+}

@@ -1,0 +1,41 @@
+using Store.State;
+using Store.Storage;
+
+namespace Store.Fuzz;
+
+/// <summary>The text of the files "identity", "current" and "snapshot". It gets a checksum unless it has one.</summary>
+sealed class SmallFiles : Parser
+{
+    public override IEnumerable<byte[]> Seeds() =>
+        [
+            Utf8("format 1\ncluster cdf818194e3a8c32\nmember 8e9e05c52164694d\n"),
+            Utf8("format 1\nfolder engine-00000002\ninstalled 500 3\n"),
+            Utf8($"format {SnapshotManifest.Format}\nindex 5\nterm 3\nvoter 1\npart 3f2a99c1 4 identity\n"),
+            Utf8("format 1\ncrc32c 1f2e3d4c\n"),
+        ];
+
+    public override void Run(byte[] input)
+    {
+        var text = Text(input);
+        var content = text.Contains("crc32c", StringComparison.Ordinal)
+            ? input
+            : Utf8($"{text}crc32c {Crc32C.Compute(Utf8(text)):x8}\n");
+        var member = Scratch.PathOf("files/member");
+        Read("identity", content, () => DataDirectory.ReadIdentity(Scratch.PathOf("files")));
+        Read("current", content, () => Path.GetFullPath(StateFolders.Read(member)!.Current));
+        Read(SnapshotManifest.Name, content, () => SnapshotManifest.Read(member)!.RequireWhole(member));
+    }
+
+    static void Read(string name, byte[] content, Action read)
+    {
+        _ = Scratch.Write($"files/member/{name}", content);
+        try
+        {
+            read();
+        }
+        catch (StorageException)
+        {
+            // Rejected.
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using System.Buffers.Binary;
+using Store.Raft;
+using Store.Storage;
+
+namespace Store.Fuzz;
+
+/// <summary>
+/// Records: a list of corruptions, then the payloads of WAL records, which get valid checksums. An empty payload starts
+/// a new segment. A corruption is a 16-bit offset into the last segment and a byte to XOR there; zero blanks the
+/// sector.
+/// </summary>
+sealed class WalSegments : Parser
+{
+    const int SegmentBytes = 8 << 10,
+        SegmentsMax = 3;
+    const ulong Salt = 42;
+
+    public override IEnumerable<byte[]> Seeds()
+    {
+        SnapshotMetadata At(ulong index) => new(new(index), new(index == 0 ? 0UL : 1), MembershipConfig.Of([new(1)]));
+        Entry[] entries = [new(new(1), new(1), EntryKind.Normal, Utf8("a")), new(new(1), new(2), 0, Utf8("b"))];
+        byte[][] payloads =
+        [
+            Payload(frame => frame.Add(FrameItem.Opening, At(0))),
+            Payload(frame => frame.Add(entries, 0, 2)),
+            Payload(frame => frame.Add(new HardState(new(1), new(1), new(2)))),
+            [],
+            Payload(frame => frame.Add(FrameItem.Opening, At(2))),
+            Payload(frame => frame.Add(entries, 1, 2)),
+            Payload(frame => frame.Add(FrameItem.Start, At(9))),
+        ];
+        return
+        [
+            Records.Join([
+                [],
+                .. payloads,
+            ]),
+            Records.Join([
+                [0, 6, 0],
+                .. payloads,
+            ]),
+        ];
+    }
+
+    public override void Run(byte[] input)
+    {
+        var records = Records.Split(input);
+        var segments = Segments(records.Skip(1));
+        foreach (var corruption in records[0].Chunk(3).Where(chunk => chunk.Length == 3))
+        {
+            var offset = BinaryPrimitives.ReadUInt16LittleEndian(corruption) % SegmentBytes;
+            segments[^1][offset] ^= corruption[2];
+            if (corruption[2] == 0)
+                Array.Clear(segments[^1], offset / Frame.Sector * Frame.Sector, Frame.Sector);
+        }
+        var directory = Directory.CreateDirectory(Scratch.PathOf("wal")).FullName;
+        try
+        {
+            foreach (var (index, segment) in segments.Index())
+                File.WriteAllBytes(Segment.PathOf(directory, (ulong)index + 1), segment);
+            _ = WalRecovery.Read(directory, default)?.Content;
+        }
+        catch (StorageException)
+        {
+            // Rejected.
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+    }
+
+    static List<byte[]> Segments(IEnumerable<byte[]> payloads)
+    {
+        List<byte[]> segments = [];
+        var (sequence, offset) = (1UL, 0);
+        StartSegment();
+        foreach (var payload in payloads)
+        {
+            var size = Frame.RoundUp(Frame.HeaderBytes + payload.Length);
+            if (payload.Length == 0 && segments.Count < SegmentsMax)
+                StartSegment();
+            else if (offset + size <= Segment.SealOffset(SegmentBytes))
+            {
+                payload.CopyTo(segments[^1], offset + Frame.HeaderBytes);
+                Frame.Seal(segments[^1].AsSpan(offset, size), payload.Length, sequence++, Salt);
+                offset += size;
+            }
+        }
+        return segments;
+
+        void StartSegment()
+        {
+            segments.Add(new byte[SegmentBytes]);
+            var header = new SegmentHeader((ulong)segments.Count, Salt, SegmentBytes, sequence, default);
+            header.Write(segments[^1].AsSpan(0, Frame.Sector));
+            offset = Frame.Sector;
+        }
+    }
+
+    static byte[] Payload(Action<FrameWriter> write)
+    {
+        var frame = new FrameWriter();
+        write(frame);
+        return frame.Finish(sequence: 1, Salt).Slice(Frame.HeaderBytes, frame.PayloadBytes).ToArray();
+    }
+}
