@@ -15,6 +15,7 @@ public class MemberUrlTests
     [InlineData(false, "http://10.0.0.3")]
     [InlineData(false, "http://10.0.0.3:2380/members")]
     [InlineData(false, "10.0.0.3:2380")]
+    [InlineData(false, "http://a\npeer b@10.0.0.3:2380")]
     [InlineData(false, "http://10.0.0.3:2380", "nowhere")]
     public void A_member_is_added_only_under_urls_that_it_can_be_started_with(bool expected, params string[] urls) =>
         Assert.Equal(expected, ClusterService.AreUrls([.. urls]));

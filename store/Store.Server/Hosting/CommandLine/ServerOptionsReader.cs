@@ -329,6 +329,9 @@ static class ServerOptionsReader
     /// <param name="source">Where it was given.</param>
     internal static string? WhyNoUrl(string text, string source)
     {
+        // Uri would escape them, but the text itself is stored, for example as a line of the file "peers".
+        if (text.Any(char.IsControl))
+            return $"'{HiddenCharacters.Shown(text)}' in {source} contains a control character";
         if (UnixSockets.IsUnix(text))
             return UnixSockets.PathBytesOf(text) switch
             {
