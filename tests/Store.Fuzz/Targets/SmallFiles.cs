@@ -3,7 +3,7 @@ using Store.Storage;
 
 namespace Store.Fuzz;
 
-/// <summary>The text of the files "identity", "current" and "snapshot". It gets a checksum unless it has one.</summary>
+/// <summary>The text of each small file in a data directory. It gets a checksum unless it has one.</summary>
 sealed class SmallFiles : Parser
 {
     public override IEnumerable<byte[]> Seeds() =>
@@ -11,6 +11,7 @@ sealed class SmallFiles : Parser
             Utf8("format 1\ncluster cdf818194e3a8c32\nmember 8e9e05c52164694d\n"),
             Utf8("format 1\nfolder engine-00000002\ninstalled 500 3\n"),
             Utf8($"format {SnapshotManifest.Format}\nindex 5\nterm 3\nvoter 1\npart 3f2a99c1 4 identity\n"),
+            Utf8("format 1\ncluster 1\nmember 2\napplied 3\nwal /a\npeer 4 learner http://a:1\n"),
             Utf8("format 1\ncrc32c 1f2e3d4c\n"),
         ];
 
@@ -23,7 +24,8 @@ sealed class SmallFiles : Parser
         var member = Scratch.PathOf("files/member");
         Read("identity", content, () => DataDirectory.ReadIdentity(Scratch.PathOf("files")));
         Read("current", content, () => Path.GetFullPath(StateFolders.Read(member)!.Current));
-        Read(SnapshotManifest.Name, content, () => SnapshotManifest.Read(member)!.RequireWhole(member));
+        Read(SnapshotManifest.Name, content, () => SnapshotManifest.IsComplete(member, new(5), new(3)));
+        Read("peers", content, () => PeersFile.TryRead(member));
     }
 
     static void Read(string name, byte[] content, Action read)

@@ -31,7 +31,7 @@ sealed class SnapshotPieces : Parser
         {
             foreach (var (number, record) in Records.Split(input).Where(record => record.Length > 0).Index())
                 receiver.Take(SnapshotPiece.Make((SnapshotPieceKind)record[0], (uint)number, record.AsSpan(1)));
-            SnapshotManifest.Read(directory)?.RequireWhole(directory);
+            _ = SnapshotManifest.IsComplete(directory, new(5), new(3));
         }
         catch (StorageException)
         {

@@ -15,6 +15,8 @@ sealed class WalSegments : Parser
         SegmentsMax = 3;
     const ulong Salt = 42;
 
+    readonly ScrubReader scrubber = new(pace: _ => { });
+
     public override IEnumerable<byte[]> Seeds()
     {
         SnapshotMetadata At(ulong index) => new(new(index), new(index == 0 ? 0UL : 1), MembershipConfig.Of([new(1)]));
@@ -58,6 +60,11 @@ sealed class WalSegments : Parser
         {
             foreach (var (index, segment) in segments.Index())
                 File.WriteAllBytes(Segment.PathOf(directory, (ulong)index + 1), segment);
+            List<SegmentExtent> extents =
+            [
+                .. Segment.List(directory).Select(file => new SegmentExtent(file.Path, null)),
+            ];
+            _ = new SegmentScrub(scrubber, () => extents).FindCorruption();
             _ = WalRecovery.Read(directory, default)?.Content;
         }
         catch (StorageException)
