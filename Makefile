@@ -59,6 +59,7 @@ soak: export SNAPSHOT_KILLS ?= 20
 soak: export BIT_FLIPS ?= 200
 soak: export RANGE_MEMORY_MIB ?= 1024
 soak: export MEMORY_SECONDS ?= 1800
+soak: export SALVAGE_SEEDS ?= 3000
 soak: export FUZZ_CASES ?= 2000
 soak: export TLS_ROTATIONS ?= 30
 soak: export CRASH_STRIDE ?= 1

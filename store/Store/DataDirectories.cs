@@ -1,3 +1,5 @@
+using Store.Server;
+
 namespace Store;
 
 /// <summary>Which data directory a subcommand is about: as the member itself finds it.</summary>
@@ -19,4 +21,14 @@ static class DataDirectories
             is { Length: > 0 } folder
             ? folder
             : null;
+
+    /// <summary>The options of a member that is started with these flags. The environment is ignored.</summary>
+    /// <exception cref="FlagException">A flag is invalid.</exception>
+    public static ServerOptions MemberWith(params IReadOnlyList<string> flags) =>
+        CommandLine.Parse(flags, _ => null) switch
+        {
+            CommandLine.Serve serve => serve.Options,
+            CommandLine.Wrong wrong => throw new FlagException(wrong.Message),
+            _ => throw new System.Diagnostics.UnreachableException(),
+        };
 }

@@ -41,6 +41,8 @@ static async Task<int> RunAsync(string[] args)
         return await HistoryCommand.RunAsync(args, Console.In, Console.Out, Console.Error);
     if (args is ["recover", .. var ofRecover])
         return RecoverCommand.Run(ofRecover, Console.In, Console.Out, Console.Error);
+    if (args is ["salvage", .. var ofSalvage])
+        return SalvageCommand.Run(ofSalvage, Console.Out, Console.Error);
     if (args is ["migrate", .. var ofMigrate])
         return await MigrateCommand.RunAsync(ofMigrate);
 

@@ -33,8 +33,10 @@ sealed class Compactor(ViewSources published, MvccStore store)
     public long Visited { get; private set; }
 
     /// <summary>No row of a later revision has been deleted.</summary>
-    public long Reached =>
-        Math.Max(progress.Finished, progress.Position.Main.Value - (progress.Position.Sub == 0 ? 1 : 0));
+    public long Reached => progress.Reached;
+
+    /// <summary><see cref="Reached"/> according to a <see cref="MetaKeys.CompactionProgress"/> row.</summary>
+    public static long ReachedIn(byte[] row) => Progress.Decode(row).Reached;
 
     /// <summary>Everything that may be deleted is.</summary>
     public bool IsIdle => progress.IsDone && progress.Finished == store.Compacted;
@@ -102,6 +104,8 @@ sealed class Compactor(ViewSources published, MvccStore store)
         const byte Format = 1;
 
         public bool IsDone => Target == Finished;
+
+        public long Reached => Math.Max(Finished, Position.Main.Value - (Position.Sub == 0 ? 1 : 0));
 
         public byte[] Encode()
         {

@@ -191,7 +191,10 @@ public sealed partial class DataDirectory : IDisposable
             );
         foreach (var entry in Directory.EnumerateFileSystemEntries(Path))
         {
-            if (System.IO.Path.GetFileName(entry) is not ("member" or "lost+found" or "debug.sock" or "fixtures"))
+            if (
+                System.IO.Path.GetFileName(entry)
+                is not ("member" or "lost+found" or "debug.sock" or "fixtures" or DirectorySalvage.ReportName)
+            )
                 notices.Add($"{entry}: this does not belong into a data directory");
         }
         Identity = ReadIdentity(Path, WalFolder);

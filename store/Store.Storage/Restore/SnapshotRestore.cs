@@ -108,7 +108,7 @@ public static class SnapshotRestore
             );
     }
 
-    static void Remove(string folder, bool keepFolder)
+    internal static void Remove(string folder, bool keepFolder)
     {
         var member = Path.Combine(folder, "member");
         if (Directory.Exists(member))

@@ -128,14 +128,6 @@ static class RecoverCommand
         );
     }
 
-    static ServerOptions OptionsOf(string directory, string? walFolder)
-    {
-        string[] flags = [$"--data-dir={directory}", .. walFolder is null ? [] : new[] { $"--wal-dir={walFolder}" }];
-        return CommandLine.Parse(flags, _ => null) switch
-        {
-            CommandLine.Serve serve => serve.Options,
-            CommandLine.Wrong wrong => throw new FlagException(wrong.Message),
-            _ => throw new System.Diagnostics.UnreachableException(),
-        };
-    }
+    static ServerOptions OptionsOf(string directory, string? walFolder) =>
+        DataDirectories.MemberWith($"--data-dir={directory}", $"--wal-dir={walFolder}");
 }

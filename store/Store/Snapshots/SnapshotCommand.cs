@@ -179,16 +179,10 @@ static class SnapshotCommand
         + $" {plan.Chain[0].Incarnation ?? plan.Chain[0].ClusterId}";
 
     /// <summary>The start of a member knows these flags, and how they must fit together.</summary>
-    static ServerOptions MemberOf(CommandArguments arguments)
-    {
-        var flags = OfMember.Where(arguments.Has).Select(name => $"--{name}={arguments.Text(name)}").ToList();
-        return CommandLine.Parse(flags, _ => null) switch
-        {
-            CommandLine.Serve serve => serve.Options,
-            CommandLine.Wrong wrong => throw new FlagException(wrong.Message),
-            _ => throw new System.Diagnostics.UnreachableException(),
-        };
-    }
+    static ServerOptions MemberOf(CommandArguments arguments) =>
+        DataDirectories.MemberWith([
+            .. OfMember.Where(arguments.Has).Select(name => $"--{name}={arguments.Text(name)}"),
+        ]);
 
     static RestoreOptions OptionsOf(CommandArguments arguments)
     {

@@ -19,6 +19,7 @@ public abstract record CommandLine
         "inspect",
         "migrate",
         "recover",
+        "salvage",
     ];
 
     /// <summary>As git and others call them.</summary>
@@ -29,6 +30,7 @@ public abstract record CommandLine
         ["changes"] = "history",
         ["undelete"] = "restore",
         ["backup"] = "agent",
+        ["repair"] = "salvage",
     };
 
     /// <summary>Commands of etcd's own client, which works with the store, too.</summary>
@@ -124,7 +126,8 @@ public abstract record CommandLine
               store debug                     Tell what a running member is doing.
               store inspect                   Tell what a data directory holds, and what its member would do.
               store migrate                   Copy a running etcd, follow it, and switch over.
-              store recover                   Form a cluster anew whose quorum is lost, from one member's disk.
+              store recover                   Recover from quorum loss with the data directory of one member.
+              store salvage                   Recover what is intact in a damaged data directory.
 
             Every flag can also be given in the environment: --data-dir as ETCD_DATA_DIR or STORE_DATA_DIR. The
             command line comes first, then ETCD_, then STORE_.

@@ -1,0 +1,59 @@
+using Google.Protobuf;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
+
+namespace Store.State;
+
+/// <summary>The keys that a command may write, on any branch, and the comparisons that decide it.</summary>
+sealed class CommandWrites
+{
+    public CommandWrites(Command? command)
+    {
+        switch (command?.OperationCase)
+        {
+            case Operation.Put:
+                Add(command.Put);
+                break;
+            case Operation.DeleteRange:
+                Ranges.Add((command.DeleteRange.Key, command.DeleteRange.RangeEnd));
+                break;
+            case Operation.Txn:
+                Add(command.Txn);
+                break;
+            case Operation.Restore:
+                Ranges.Add((command.Restore.Key, command.Restore.RangeEnd));
+                IsConditional = true;
+                break;
+        }
+    }
+
+    /// <summary>An empty end stands for a single key.</summary>
+    public List<(ByteString Key, ByteString End)> Ranges { get; } = [];
+
+    public List<Compare> Compares { get; } = [];
+
+    /// <summary>What it writes depends on the state that it is applied to.</summary>
+    public bool IsConditional { get; private set; }
+
+    void Add(PutRequest put)
+    {
+        Ranges.Add((put.Key, ByteString.Empty));
+        IsConditional |= put.IgnoreValue || put.IgnoreLease || put.Lease != 0;
+    }
+
+    void Add(TxnRequest txn)
+    {
+        Compares.AddRange(txn.Compare);
+        IsConditional |= txn.Compare.Count > 0;
+        foreach (var operation in txn.Compare.Count > 0 ? txn.Success.Concat(txn.Failure) : txn.Success)
+        {
+            if (operation.RequestPut is { } put)
+                Add(put);
+            else if (operation.RequestDeleteRange is { } delete)
+                Ranges.Add((delete.Key, delete.RangeEnd));
+            else if (operation.RequestTxn is { } nested)
+                Add(nested);
+        }
+    }
+}

@@ -1,0 +1,28 @@
+namespace Store.State;
+
+/// <summary>
+/// A placeholder for a value that is lost while the saved index still has its key, revisions and lease. With it,
+/// transactions in the log compare as they originally did. Keys that still have it after the replay are omitted.
+/// </summary>
+static class LostValue
+{
+    static ReadOnlySpan<byte> Marker => "\0lost value 8f3c1d7a52e94b06\0"u8;
+
+    public static bool Is(ReadOnlySpan<byte> value) => value.StartsWith(Marker);
+
+    public static byte[] RowOf(ReadOnlySpan<byte> key, KeyChange change)
+    {
+        var value = new byte[Math.Max(change.ValueBytes, Marker.Length)];
+        Marker.CopyTo(value);
+        var fields = new KeyValueFields
+        {
+            Key = key,
+            Create = change.Create,
+            Mod = change.Id.Main.Value,
+            Version = change.Version,
+            Value = change.Tombstone ? default : value,
+            Lease = change.Lease,
+        };
+        return Row.Encode(fields, change.Tombstone, RowId.None, supersededBytes: 0);
+    }
+}

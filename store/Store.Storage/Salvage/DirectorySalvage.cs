@@ -1,0 +1,163 @@
+using Store.Protocol;
+using Store.Raft;
+using Store.State;
+
+namespace Store.Storage;
+
+/// <summary>
+/// Recovers what is intact in a data directory, and writes it to a new one. The original is only opened for reading.
+/// Working files are in the new directory until this object is disposed.
+/// </summary>
+public sealed class DirectorySalvage : IDisposable
+{
+    /// <summary>The report that `store salvage` leaves in the new data directory.</summary>
+    public const string ReportName = "salvage-report.json";
+
+    readonly List<FileDamage> damage = [];
+    readonly string scratch;
+    readonly bool outputExisted;
+    RocksEngine? engine;
+    bool isFinished;
+
+    DirectorySalvage(string source, string output)
+    {
+        (Source, Output) = (source, output);
+        outputExisted = SnapshotRestore.RequireEmpty(output, "output-dir");
+        scratch = Path.Combine(output, "salvage.tmp");
+    }
+
+    public string Source { get; }
+
+    public string Output { get; }
+
+    /// <summary>The original member, or null if no file names it anymore.</summary>
+    public DataOwner? Identity { get; private set; }
+
+    public IReadOnlyList<FileDamage> Damage => damage;
+
+    public StateSalvage State { get; private set; } = null!;
+
+    /// <param name="walDirectory">Null for the default location.</param>
+    /// <param name="output">Must be empty or not exist.</param>
+    /// <exception cref="StorageException">The directories are unsuitable, or nothing can be recovered.</exception>
+    public static DirectorySalvage Read(string source, string? walDirectory, string output)
+    {
+        (source, output) = (Path.GetFullPath(source), Path.GetFullPath(output));
+        var wal = Path.GetFullPath(walDirectory ?? Path.Combine(source, "member", "wal"));
+        RequireSalvageable(source, wal, output);
+        var salvage = new DirectorySalvage(source, output);
+        try
+        {
+            salvage.Recover(wal);
+            return salvage;
+        }
+        catch
+        {
+            salvage.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Writes the recovered state as a member of a new cluster, as a snapshot restore would.</summary>
+    /// <inheritdoc cref="SnapshotRestore.Run"/>
+    public RestoredState WriteMember(DataOwner identity, PersistRequest first, RestoreOptions options)
+    {
+        using var pinned = State.View.Pin();
+        using var draft = MemberDraft.Make(name => State.Read(pinned, name), Output, null, identity, first, options);
+        draft.Finish();
+        isFinished = true;
+        return draft.Restored;
+    }
+
+    /// <summary>Removes the working files, and the new directory if it was not finished.</summary>
+    public void Dispose()
+    {
+        engine?.Dispose();
+        if (Directory.Exists(scratch))
+            StateFolders.Remove(scratch);
+        if (!isFinished)
+            SnapshotRestore.Remove(Output, keepFolder: outputExisted);
+    }
+
+    static void RequireSalvageable(string source, string wal, string output)
+    {
+        if (!Disk.Exists(Path.Combine(source, "member")))
+            throw new StorageException($"{source}: this is not a data directory; it has no subdirectory 'member'");
+        if (File.Exists(Path.Combine(source, "member", "snap", "db")))
+            DataDirectory.RequireOurs(source);
+        if (DataDirectory.IsLocked(source))
+            throw new StorageException(ExitCode.DataLocked, $"{source}: a member is using it; stop the member first");
+        if (IsWithin(output, source) || IsWithin(output, wal))
+            throw new StorageException($"{output}: --output-dir must be outside the original, which is never changed");
+    }
+
+    static bool IsWithin(string path, string directory) =>
+        (path + "/").StartsWith(Path.TrimEndingDirectorySeparator(directory) + "/", StringComparison.Ordinal);
+
+    void Recover(string walDirectory)
+    {
+        var wal = new WalSalvage(damage);
+        var log = wal.Read(walDirectory);
+        var member = Path.Combine(Source, "member");
+        Identity = ReadSmallFile(Path.Combine(member, "identity"), () => DataDirectory.ReadIdentity(Source))
+            ?? (wal.Identity is { } owner ? new(owner.ClusterId, new(owner.MemberId)) : null);
+        var tables = new SalvagedTables(
+            EngineIn(Path.Combine(member, "state"), log),
+            Path.Combine(scratch, "manifest"),
+            damage
+        );
+        Disk.CreateFolder(scratch);
+        engine = RocksEngine.Open(Path.Combine(scratch, "state"), new());
+        State = new(tables, log, engine);
+        if (State.Index == LogIndex.Zero && State.View.KeyCount == 0)
+            throw new StorageException(
+                ExitCode.DataCorrupt,
+                $"{Source}: neither the log nor the state contains anything intact; restore a backup"
+            );
+    }
+
+    /// <summary>
+    /// The engine directory that was in use, or a completely received snapshot that was about to replace it. Any other
+    /// directory is obsolete or incomplete.
+    /// </summary>
+    string EngineIn(string state, SalvagedLog log)
+    {
+        var engines = Directory.Exists(state)
+            ? Directory.GetDirectories(state, "engine-*").Order(StringComparer.Ordinal).ToList()
+            : [];
+        var current = ReadSmallFile(Path.Combine(state, "current"), () => StateFolders.Read(state))?.Current;
+        var logStart = log.Entries is [var first, ..] ? first.Index - 1 : log.Last;
+        return engines.FindLast(each =>
+            each == current || (ReceivedAt(each) is { } index && (current is null || index <= logStart))
+        )
+            ?? engines.FirstOrDefault()
+            ?? state;
+    }
+
+    static LogIndex? ReceivedAt(string engine)
+    {
+        try
+        {
+            return SnapshotManifest.Read(engine)?.Metadata.Index;
+        }
+        catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
+        {
+            return null;
+        }
+    }
+
+    T? ReadSmallFile<T>(string path, Func<T?> read)
+    {
+        try
+        {
+            if (!Disk.Exists(path))
+                damage.Add(new(path, "the file is missing"));
+            return read();
+        }
+        catch (StorageException e) when (e.ExitCode is ExitCode.DataCorrupt or ExitCode.IOError)
+        {
+            damage.Add(new(path, "the file is corrupt"));
+            return default;
+        }
+    }
+}

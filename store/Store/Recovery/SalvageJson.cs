@@ -1,0 +1,86 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Store.State;
+using Store.Storage;
+
+namespace Store;
+
+/// <summary>The complete report of `store salvage` as JSON. The repair guide describes the fields.</summary>
+static class SalvageJson
+{
+    public static string Of(SalvageReport report) =>
+        new JsonObject
+        {
+            ["complete"] = report.Losses.IsEmpty,
+            ["source"] = With(
+                Directory(report.Salvage.Source, report.Salvage.Identity),
+                ("members", report.View.Cluster.Members.Count),
+                ("corruptAlarm", report.HadCorruptAlarm)
+            ),
+            ["damage"] = Array(report.Salvage.Damage, each =>
+                new() { ["file"] = each.Path, ["problem"] = each.Problem }
+            ),
+            ["recovered"] = Recovered(report),
+            ["lost"] = Lost(report.Losses),
+            ["unverifiedKeys"] = Array(report.Losses.UnverifiedKeys, Key),
+            ["output"] = With(
+                Directory(report.Salvage.Output, report.Identity),
+                ("revision", report.Restored.Revision.Value),
+                ("compacted", report.IsCompacted)
+            ),
+        }.ToJsonString(new() { WriteIndented = true });
+
+    static JsonObject Recovered(SalvageReport report) =>
+        new()
+        {
+            ["term"] = report.Salvage.State.Term.Value,
+            ["index"] = report.Salvage.State.Index.Value,
+            ["revision"] = report.View.Revision.Value,
+            ["keys"] = report.Keys,
+            ["leases"] = report.Restored.Leases,
+            ["users"] = report.View.Auth.Users.Count,
+            ["roles"] = report.View.Auth.Roles.Count,
+            ["authEnabled"] = report.View.Auth.Enabled,
+        };
+
+    static JsonObject Lost(SalvageLosses losses) =>
+        new()
+        {
+            ["entries"] = Array(losses.Entries, lost => new()
+                {
+                    ["first"] = lost.First.Value,
+                    ["last"] = lost.Last?.Value,
+                    ["afterRevision"] = lost.AfterRevision.Value,
+                }),
+            ["revisions"] = Array(losses.Revisions, lost => new()
+                {
+                    ["first"] = lost.First.Value,
+                    ["last"] = lost.Last.Value,
+                    ["keysKnown"] = lost.AreKeysKnown,
+                }),
+            ["keys"] = Array(losses.LostKeys, Key),
+            ["leases"] = losses.Metadata.HasFlag(LostMetadata.Leases),
+            ["auth"] = losses.Metadata.HasFlag(LostMetadata.Authentication),
+        };
+
+    static JsonObject Directory(string path, DataOwner? owner) =>
+        new()
+        {
+            ["directory"] = path,
+            ["clusterId"] = owner?.ClusterId.ToString("x", CultureInfo.InvariantCulture),
+            ["memberId"] = owner?.Member.ToString(),
+        };
+
+    static JsonObject With(JsonObject json, params (string Name, JsonNode Value)[] fields)
+    {
+        foreach (var (name, value) in fields)
+            json[name] = value;
+        return json;
+    }
+
+    static JsonObject Key(ByteString key) =>
+        new() { ["key"] = SalvageReport.Printable(key), ["base64"] = key.ToBase64() };
+
+    static JsonArray Array<T>(IEnumerable<T> items, Func<T, JsonObject> convert) => new([.. items.Select(convert)]);
+}

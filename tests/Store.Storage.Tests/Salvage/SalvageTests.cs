@@ -1,0 +1,209 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Store.State;
+using Xunit;
+
+namespace Store.Storage.Tests;
+
+/// <summary>Damages real data directories, and compares what is salvaged and reported with a model.</summary>
+public sealed class SalvageTests : IDisposable
+{
+    readonly TemporaryFolder folder = new();
+
+    string Source => folder["source"];
+
+    public static TheoryData<int> Seeds =>
+        [
+            .. Enumerable.Range(
+                0,
+                int.Parse(Environment.GetEnvironmentVariable("SALVAGE_SEEDS") ?? "10", CultureInfo.InvariantCulture)
+            ),
+        ];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Every_difference_from_the_model_is_reported(int seed)
+    {
+        var random = new Random(seed);
+        var member = new RandomMember(random);
+        member.Write(Source, cutsLog: random.Next(4) > 0, savesIndex: random.Next(2) == 0);
+        for (var left = random.Next(1, 4); left > 0; left--)
+            Damage(random, random.GetItems(["*.wal", "*.wal", "*.sst", "*.sst", "*.sst", "MANIFEST-*", "*"], 1)[0]);
+
+        Salvage(member);
+    }
+
+    [Theory]
+    [InlineData("MANIFEST-*")]
+    [InlineData("CURRENT")]
+    [InlineData("current")]
+    [InlineData("identity")]
+    [InlineData("index")]
+    public void Nothing_is_lost_with_a_file_that_holds_no_data(string pattern)
+    {
+        var member = Written(cutsLog: true);
+        Overwrite(Files(pattern)[0], 10, 8);
+        Assert.True(Salvage(member).IsEmpty);
+
+        File.Delete(Files(pattern)[0]);
+        Assert.True(Salvage(member).IsEmpty);
+    }
+
+    [Fact]
+    public void A_complete_log_replaces_the_whole_state()
+    {
+        var member = Written(cutsLog: false);
+        Files("*.sst").ForEach(file => Overwrite(file, 100, 8));
+        Assert.True(Salvage(member).IsEmpty);
+
+        Directory.Delete(Path.Combine(Source, "member", "state"), recursive: true);
+        Assert.True(Salvage(member).IsEmpty);
+    }
+
+    [Fact]
+    public void A_lost_segment_header_and_appended_zeros_lose_nothing()
+    {
+        var member = Written(cutsLog: true);
+        File.AppendAllBytes(Files("*.wal")[^1], new byte[1000]);
+        Assert.True(Salvage(member).IsEmpty);
+
+        Files("*.wal").ForEach(file => Overwrite(file, 0, Frame.Sector));
+        Assert.True(Salvage(member).IsEmpty);
+    }
+
+    [Fact]
+    public void The_blocks_of_a_table_file_are_found_without_its_index_and_footer()
+    {
+        var member = Written(cutsLog: true);
+        var largest = Files("*.sst").MaxBy(file => new FileInfo(file).Length)!;
+        var records = new SstFile(largest).Records().Count();
+        Truncate(largest, new FileInfo(largest).Length - 500);
+
+        Assert.Equal(records, new SstFile(largest).Records().Count());
+        Assert.True(Salvage(member).IsEmpty);
+    }
+
+    [Fact]
+    public void The_saved_index_names_the_keys_of_a_corrupt_block()
+    {
+        var member = Written(cutsLog: true);
+        Directory.Delete(Path.Combine(Source, "member", "wal"), recursive: true);
+        foreach (var file in Files("*.sst").Where(file => new SstFile(file).Table == Table.Revisions))
+            Overwrite(file, new FileInfo(file).Length / 2, 8);
+
+        var losses = Salvage(member);
+
+        Assert.NotEmpty(losses.LostKeys);
+        Assert.Empty(losses.UnverifiedKeys);
+        Assert.All(losses.Revisions, lost => Assert.True(lost.AreKeysKnown));
+    }
+
+    public void Dispose() => folder.Dispose();
+
+    RandomMember Written(bool cutsLog)
+    {
+        var member = new RandomMember(new(3));
+        member.Write(Source, cutsLog, savesIndex: true);
+        return member;
+    }
+
+    SalvageLosses Salvage(RandomMember member)
+    {
+        var (before, output) = (Hashes(), folder[$"output-{Guid.NewGuid():N}"]);
+        SalvageLosses losses;
+        using (var salvage = DirectorySalvage.Read(Source, null, output))
+        {
+            losses = salvage.State.Losses;
+            salvage.WriteMember(RandomMember.Identity, RandomMember.First(), new(0, MarkCompacted: !losses.IsEmpty));
+            TestContext.Current.TestOutputHelper!.WriteLine(
+                string.Join('\n', [.. salvage.Damage, .. losses.Entries, .. losses.Revisions, (object)losses.Metadata])
+            );
+        }
+        Assert.Equal(before, Hashes());
+        using var inspected = InspectedDirectory.Read(output);
+        Assert.Empty(inspected.Problems);
+        Compare(member, StateMachine.Open(inspected.State!, new()), losses);
+        return losses;
+    }
+
+    static void Compare(RandomMember member, StateMachine salvaged, SalvageLosses losses)
+    {
+        var (expected, found) = (RandomMember.KeysOf(member.Model.View), RandomMember.KeysOf(salvaged.View));
+        if (losses.IsEmpty)
+        {
+            Assert.Equal(expected, found);
+            Assert.Equal(member.Model.View.HashKv(default).Hash, salvaged.View.HashKv(default).Hash);
+        }
+        if (losses is { Entries: [], Metadata: LostMetadata.None })
+        {
+            Assert.Equal(member.Model.Leases.Select(lease => lease.Id), salvaged.Leases.Select(lease => lease.Id));
+            Assert.Equal(member.Model.View.Auth.Users.Keys.Order(), salvaged.View.Auth.Users.Keys.Order());
+        }
+        Assert.DoesNotContain(losses.LostKeys, key => found.ContainsKey(key.ToStringUtf8()));
+        Assert.Empty(
+            from key in expected.Keys.Union(found.Keys, StringComparer.Ordinal)
+            where expected.GetValueOrDefault(key)?.Value != found.GetValueOrDefault(key)?.Value
+            where !IsReported(member, losses, key, isPresent: found.ContainsKey(key))
+            select $"{key}: {member.LastChanges.GetValueOrDefault(key)}, found {found.GetValueOrDefault(key)?.ModRevision}"
+        );
+    }
+
+    /// <summary>Lost revisions excuse only a missing key. A stale one must be listed by name.</summary>
+    static bool IsReported(RandomMember member, SalvageLosses losses, string key, bool isPresent)
+    {
+        var (index, revision, isRevoke) = member.LastChanges.GetValueOrDefault(key);
+        return losses.LostKeys.Concat(losses.UnverifiedKeys).Contains(ByteString.CopyFromUtf8(key))
+            || losses.Entries.Any(lost => lost.First <= index && (isRevoke || !(index > lost.Last)))
+            || (isRevoke && losses.Metadata.HasFlag(LostMetadata.Leases))
+            || (
+                !isPresent
+                && losses.Revisions.Any(lost => !lost.AreKeysKnown && lost.First <= revision && revision <= lost.Last)
+            );
+    }
+
+    void Damage(Random random, string pattern)
+    {
+        if (Files(pattern) is not { Count: > 0 } files)
+            return;
+        var file = files[random.Next(files.Count)];
+        var used = File.ReadAllBytes(file).AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
+        var offset = random.Next(used);
+        switch (random.Next(5))
+        {
+            case 0 when Files("*.wal").Count > 1:
+                File.Delete(file);
+                break;
+            case 1:
+                Truncate(file, offset);
+                break;
+            // A log whose last record is entirely zero cannot be told from one that ends before it.
+            case 2
+                when offset + 5000 < used && !file.EndsWith(".wal", StringComparison.Ordinal)
+                    || (offset + 9000 < used && file != Files("*.wal").LastOrDefault()):
+                Overwrite(file, offset, 4096);
+                break;
+            default:
+                Overwrite(file, offset, 8, 0x5A);
+                break;
+        }
+    }
+
+    static void Overwrite(string file, long offset, int count, byte value = 0)
+    {
+        using var handle = File.OpenHandle(file, FileMode.Open, FileAccess.Write);
+        RandomAccess.Write(handle, Enumerable.Repeat(value, count).ToArray(), offset);
+    }
+
+    static void Truncate(string file, long length)
+    {
+        using var handle = File.OpenHandle(file, FileMode.Open, FileAccess.Write);
+        RandomAccess.SetLength(handle, length);
+    }
+
+    List<string> Files(string pattern) =>
+        [.. Directory.GetFiles(Source, pattern, SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
+
+    List<string> Hashes() =>
+        Files("*").ConvertAll(file => file + Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))));
+}
