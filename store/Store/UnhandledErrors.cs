@@ -29,6 +29,8 @@ static class UnhandledErrors
         var cause = exception;
         while (cause is TypeInitializationException or AggregateException && cause.InnerException is { } inner)
             cause = inner;
+        if (cause is System.Security.Cryptography.CryptographicException && !File.Exists("/dev/urandom"))
+            cause = new IOException("this command needs /dev/urandom; in a chroot, run: mount --bind /dev ROOT/dev");
         var code = NodeEnd.CodeOf(cause);
         var end =
             code != ExitCode.Failure || cause is BootException or Storage.StorageException

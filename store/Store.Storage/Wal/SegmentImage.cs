@@ -79,7 +79,8 @@ sealed unsafe class SegmentImage : IDisposable
             return (RandomAccess.Read(file, sector, 0), RandomAccess.GetLength(file));
         });
         var header = SegmentHeader.Read(sector.AsSpan(0, read), path);
-        if (size != header.SegmentBytes)
+        // A segment never grows, so bytes that were appended to the file are not part of the log.
+        if (size < header.SegmentBytes)
             throw WalDamage.At(
                 path,
                 Math.Min(size, header.SegmentBytes),

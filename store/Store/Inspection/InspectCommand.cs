@@ -63,6 +63,8 @@ static class InspectCommand
         else
             report.Section("STATE", "none");
         report.Section("START", NextStart.Of(directory, state, problem));
+        if (NextStart.IsDamaged(directory, state, problem))
+            report.Section("REPAIR", $"The data directory is damaged; {SalvageCommand.AdviceFor(directory.Path)}");
     }
 
     static (StateMachine? State, string? Problem) Open(InspectedDirectory directory)
@@ -108,6 +110,28 @@ static class NextStart
         catch (StorageException exception)
         {
             return $"It would refuse to start: {exception.Message}";
+        }
+    }
+
+    /// <param name="problem">Why the state cannot be opened.</param>
+    public static bool IsDamaged(InspectedDirectory directory, StateMachine? state, string? problem)
+    {
+        if (directory.InUse)
+            return false;
+        if (directory.Problems.Count > 0 || problem is not null)
+            return true;
+        if (directory.Identity is null)
+            return state is { Applied.Value: > 0 };
+        if (directory.Log is not { } log || state is null)
+            return true;
+        try
+        {
+            BootRule.Decide(log, state.Applied, state.AppliedTerm, state.Config, directory.Installed);
+            return false;
+        }
+        catch (StorageException)
+        {
+            return true;
         }
     }
 

@@ -53,6 +53,10 @@ static class SalvageCommand
         "help",
     ];
 
+    /// <summary>For commands that reject a damaged data directory.</summary>
+    public static string AdviceFor(string directory) =>
+        $"if no intact member or backup is left, run: {Name} --data-dir {directory} --output-dir NEW";
+
     public static int Run(string[] arguments, TextWriter output, TextWriter error)
     {
         try

@@ -1,3 +1,4 @@
+using Store.Protocol;
 using Store.Raft;
 using Store.State;
 using Store.Storage;
@@ -41,13 +42,13 @@ sealed record Survivor(
         if (directory.InUse)
             throw new StorageException($"{directory.Path}: a member runs on this data directory; stop it first");
         if (directory.Problems is [var problem, ..])
-            throw new StorageException(problem);
+            throw new StorageException($"{problem}; {SalvageCommand.AdviceFor(directory.Path)}");
         if (directory.Identity is not { } identity)
             throw new StorageException($"{directory.Path}: no member has begun here; give the --data-dir of one");
         if (directory.Log is not { } log || directory.State is null)
             throw new StorageException(
                 $"{directory.Path}: the log or the state is missing, although {identity} has begun; give its"
-                    + " --wal-dir if it had one, or the data directory of another member"
+                    + $" --wal-dir if it had one; {SalvageCommand.AdviceFor(directory.Path)}"
             );
         try
         {
@@ -72,7 +73,11 @@ sealed record Survivor(
                 cluster
             );
         }
-        catch (Exception e) when (e is StateFormatException or InvariantException)
+        catch (Exception e) when (e is InvariantException or StorageException { ExitCode: ExitCode.DataCorrupt })
+        {
+            throw new StorageException($"{directory.Path}: {e.Message}; {SalvageCommand.AdviceFor(directory.Path)}", e);
+        }
+        catch (StateFormatException e)
         {
             throw new StorageException($"{directory.Path}: the state cannot be read: {e.Message}", e);
         }

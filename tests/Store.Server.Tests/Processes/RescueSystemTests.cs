@@ -33,6 +33,7 @@ public sealed class RescueSystemTests : IDisposable
             trap "kill $! 2>/dev/null || true" EXIT
             until curl -sf --noproxy '*' {client}/health; do kill -0 $!; sleep 0.1; done
             curl -sf --noproxy '*' {client}/metrics | grep '^etcd_server_has_leader'
+            bind /dev /dev
             $store debug threads --data-dir=/data
             kill $!; wait $!
             """

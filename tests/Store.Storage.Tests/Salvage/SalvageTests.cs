@@ -66,6 +66,7 @@ public sealed class SalvageTests : IDisposable
     {
         var member = Written(cutsLog: true);
         File.AppendAllBytes(Files("*.wal")[^1], new byte[1000]);
+        WriteAheadLog.Open(Path.Combine(Source, "member", "wal"), new()).Log.Dispose();
         Assert.True(Salvage(member).IsEmpty);
 
         Files("*.wal").ForEach(file => Overwrite(file, 0, Frame.Sector));
@@ -145,7 +146,7 @@ public sealed class SalvageTests : IDisposable
             from key in expected.Keys.Union(found.Keys, StringComparer.Ordinal)
             where expected.GetValueOrDefault(key)?.Value != found.GetValueOrDefault(key)?.Value
             where !IsReported(member, losses, key, isPresent: found.ContainsKey(key))
-            select $"{key}: {member.LastChanges.GetValueOrDefault(key)}, found {found.GetValueOrDefault(key)?.ModRevision}"
+            select (key, member.LastChanges.GetValueOrDefault(key), found.GetValueOrDefault(key)?.ModRevision)
         );
     }
 
