@@ -64,7 +64,7 @@ public sealed partial class DataDirectory
         }
     }
 
-    static DataOwner? ReadIdentityFile(string member)
+    internal static DataOwner? ReadIdentityFile(string member)
     {
         if (CheckedText.Read(System.IO.Path.Combine(member, "identity")) is not { } lines)
             return null;

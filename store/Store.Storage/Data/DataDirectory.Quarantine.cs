@@ -18,7 +18,7 @@ public enum CorruptPart
 /// </content>
 public sealed partial class DataDirectory
 {
-    const string QuarantineName = "quarantine";
+    internal const string QuarantineName = "quarantine";
 
     static readonly SnapshotMetadata Beginning = new(LogIndex.Zero, Term.Zero, MembershipConfig.Empty);
 

@@ -39,8 +39,9 @@ public sealed class DirectorySalvage : IDisposable
 
     /// <param name="walDirectory">Null for the default location.</param>
     /// <param name="output">Must be empty or not exist.</param>
+    /// <param name="quarantine">Reads the log or the state that an unfinished rebuild has moved aside.</param>
     /// <exception cref="StorageException">The directories are unsuitable, or nothing can be recovered.</exception>
-    public static DirectorySalvage Read(string source, string? walDirectory, string output)
+    public static DirectorySalvage Read(string source, string? walDirectory, string output, bool quarantine = false)
     {
         (source, output) = (Path.GetFullPath(source), Path.GetFullPath(output));
         var wal = Path.GetFullPath(walDirectory ?? Path.Combine(source, "member", "wal"));
@@ -48,7 +49,7 @@ public sealed class DirectorySalvage : IDisposable
         var salvage = new DirectorySalvage(source, output);
         try
         {
-            salvage.Recover(wal);
+            salvage.Recover(wal, quarantine);
             return salvage;
         }
         catch
@@ -94,15 +95,24 @@ public sealed class DirectorySalvage : IDisposable
     static bool IsWithin(string path, string directory) =>
         (path + "/").StartsWith(Path.TrimEndingDirectorySeparator(directory) + "/", StringComparison.Ordinal);
 
-    void Recover(string walDirectory)
+    void Recover(string walDirectory, bool quarantine)
     {
+        string Choose(string current, string parent)
+        {
+            var quarantined = Path.Combine(parent, DataDirectory.QuarantineName);
+            if (!Directory.Exists(quarantined))
+                return current;
+            if (!quarantine)
+                damage.Add(new(quarantined, "an unfinished rebuild moved data here; also try with --quarantine"));
+            return quarantine ? quarantined : current;
+        }
         var wal = new WalSalvage(damage);
-        var log = wal.Read(walDirectory);
+        var log = wal.Read(Choose(walDirectory, walDirectory));
         var member = Path.Combine(Source, "member");
-        Identity = ReadSmallFile(Path.Combine(member, "identity"), () => DataDirectory.ReadIdentity(Source))
+        Identity = ReadSmallFile(Path.Combine(member, "identity"), () => DataDirectory.ReadIdentityFile(member))
             ?? (wal.Identity is { } owner ? new(owner.ClusterId, new(owner.MemberId)) : null);
         var tables = new SalvagedTables(
-            EngineIn(Path.Combine(member, "state"), log),
+            EngineIn(Choose(Path.Combine(member, "state"), member), log),
             Path.Combine(scratch, "manifest"),
             damage
         );
@@ -113,6 +123,9 @@ public sealed class DirectorySalvage : IDisposable
             throw new StorageException(
                 ExitCode.DataCorrupt,
                 $"{Source}: neither the log nor the state contains anything intact; restore a backup"
+                    + string.Concat(
+                        damage.Select(each => $"; {Path.GetRelativePath(Source, each.Path)}: {each.Problem}").Take(5)
+                    )
             );
     }
 

@@ -21,6 +21,7 @@ sealed class WalSalvage(List<FileDamage> damage)
     ulong? nextSequence;
     bool isAfterLostRecord;
     bool isEndKnown;
+    bool isRecovering;
 
     /// <summary>From the first intact segment header; null if there is none.</summary>
     internal WalIdentity? Identity { get; private set; }
@@ -33,7 +34,12 @@ sealed class WalSalvage(List<FileDamage> damage)
             damage.Add(new(directory, "the log is missing; if the member used --wal-dir, pass that flag"));
         foreach (var (_, path) in files)
             ReadSegment(path, isNewest: path == files[^1].Path);
-        return new(entries, last, isEndKnown) { Unverified = unverified, PossiblyOverwritten = possiblyOverwritten };
+        // A member that was still recovering has lost an earlier log, which may have been longer.
+        return new(entries, last, isEndKnown && !isRecovering)
+        {
+            Unverified = unverified,
+            PossiblyOverwritten = possiblyOverwritten,
+        };
     }
 
     void ReadSegment(string path, bool isNewest)
@@ -118,7 +124,10 @@ sealed class WalSalvage(List<FileDamage> damage)
             switch (item)
             {
                 case HardState state:
-                    commit = state.Commit;
+                    (commit, isRecovering) = (state.Commit, false);
+                    break;
+                case FrameItem.Recovering:
+                    isRecovering = true;
                     break;
                 case Entry entry:
                     Append(entry);
@@ -171,7 +180,7 @@ sealed class WalSalvage(List<FileDamage> damage)
         return items;
     }
 
-    /// <param name="items">Receives hard states, entries, and the kind and index of starts and openings.</param>
+    /// <param name="items">Receives hard states, entries, marks, and the kind and index of each log position.</param>
     static void Parse(ReadOnlyMemory<byte> payload, List<object> items)
     {
         for (var reader = new FrameReader(payload); !reader.AtEnd; )
@@ -189,7 +198,10 @@ sealed class WalSalvage(List<FileDamage> damage)
                 case (FrameItem.Start or FrameItem.Opening) and var kind:
                     items.Add((kind, reader.Point().Index));
                     break;
-                case var kind when !Enum.IsDefined(kind):
+                case FrameItem.Recovering:
+                    items.Add(FrameItem.Recovering);
+                    break;
+                case var kind:
                     throw new StorageException(
                         ExitCode.DataIncompatible,
                         $"the log contains the unknown item {(int)kind}; use the version of the program that wrote it"

@@ -29,6 +29,7 @@ static class SalvageCommand
           --data-dir DIR                ETCD_DATA_DIR, STORE_DATA_DIR or 'default.etcd' if not given.
           --wal-dir DIR                 The member's --wal-dir, if it had one. NEW contains its own log.
           --output-dir NEW              Must be empty or not exist. Needs about twice the size of the data.
+          --quarantine                  Read the files that an unfinished automatic rebuild has moved aside.
           --name, --initial-advertise-peer-urls
                                         Of the new member. The default is those of the original member.
           --initial-cluster-token 'etcd-cluster'
@@ -45,6 +46,7 @@ static class SalvageCommand
         "data-dir",
         "wal-dir",
         "output-dir",
+        "quarantine",
         "name",
         "initial-advertise-peer-urls",
         "initial-cluster-token",
@@ -61,7 +63,7 @@ static class SalvageCommand
     {
         try
         {
-            var given = CommandArguments.Parse(Name, arguments, Flags);
+            var given = CommandArguments.Parse(Name, arguments, Flags, "quarantine");
             if (given.WantsHelp)
                 output.WriteLine(Help);
             else
@@ -83,7 +85,8 @@ static class SalvageCommand
             var salvage = DirectorySalvage.Read(
                 DataDirectories.Of(given),
                 DataDirectories.WalOf(given),
-                given.Text("output-dir")
+                given.Text("output-dir"),
+                given.Has("quarantine")
             )
         )
             report = WriteMember(salvage, given);
