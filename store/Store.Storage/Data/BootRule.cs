@@ -22,7 +22,7 @@ public sealed record BootDecision(RaftStart Start, PersistRequest? Repair);
 ///     a = i: the snapshot was installed, the log still has what the snapshot overrode. Restart the log behind a.
 ///     else:  refused, log and state are of different histories.
 /// a > l
-///     i > l: the snapshot was installed, the log had not restarted yet. Restart it behind a.
+///     a = i: the snapshot was installed, the log had not restarted yet. Restart it behind a.
 ///     else:  refused, the log has lost its end. (The state only ever holds what was synced to the log.)
 /// a &lt; s
 ///     A complete received snapshot for s exists: it is put in use before the state is opened, then a = s.
@@ -53,7 +53,7 @@ public static class BootRule
             );
         if (applied > end)
         {
-            if (installed is not { } point || point.Index <= end)
+            if (installed?.Index != applied)
                 throw Refused(
                     $"the log ends with entry {end}, but the state holds entry {applied}: the log has lost its"
                         + " end, and with it promises of this member"

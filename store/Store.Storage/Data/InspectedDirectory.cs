@@ -23,6 +23,9 @@ public sealed record InspectedDirectory(
     /// <summary>A running member rolls its log and replaces files while they are read.</summary>
     const int Tries = 5;
 
+    /// <summary>Whether the member knows other members, from which it can be rebuilt.</summary>
+    public bool HasPeers => PeersFile.TryRead(System.IO.Path.Combine(Path, "member")) is { Peers.Count: > 0 };
+
     /// <exception cref="StorageException">There is no such directory, or it is none of a member.</exception>
     public static InspectedDirectory Read(string path, string? walFolder = null)
     {

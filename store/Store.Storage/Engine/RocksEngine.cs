@@ -296,8 +296,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
             ExitCode.PermissionDenied => "give the files to the user that runs this member",
             ExitCode.DataLocked => "another process uses this data directory; stop it first",
             ExitCode.DataIncompatible => "start the version of the program that wrote it",
-            ExitCode.DataCorrupt => "the state is damaged: remove the member from its cluster, empty its data"
-                + " directory and add it again, or restore a backup",
+            ExitCode.DataCorrupt => "the state is corrupt",
             _ => "check the disk and the kernel log, then start the member again",
         };
 

@@ -94,11 +94,11 @@ static class NextStart
         if (directory.InUse)
             return "It would refuse to start: another process uses this data directory.";
         if ((directory.Problems is [var first, ..] ? first : problem) is { } reason)
-            return $"It would refuse to start: {reason}";
+            return Unusable(directory, reason);
         if (directory.Identity is not { } identity)
             return "It would begin anew: form a cluster with --initial-cluster-state=new, or join one with existing.";
         if (directory.Log is not { } log || state is null)
-            return "It would refuse to start: the log or the state is missing, although the member has begun.";
+            return Unusable(directory, "the log or the state is missing, although the member has run before.");
         if (state.View.Cluster.Removed.Contains(identity.Member))
             return "It would refuse to start: the member has been permanently removed from the cluster. Remove the"
                 + " data directory, and add the member anew.";
@@ -109,7 +109,7 @@ static class NextStart
         }
         catch (StorageException exception)
         {
-            return $"It would refuse to start: {exception.Message}";
+            return Unusable(directory, exception.Message);
         }
     }
 
@@ -135,11 +135,17 @@ static class NextStart
         }
     }
 
+    static string Unusable(InspectedDirectory directory, string reason) =>
+        directory.HasPeers
+            ? $"It cannot use this data; corrupt data is rebuilt if a healthy member is running: {reason}"
+            : $"It would refuse to start: {reason}";
+
     static string Told(DataOwner identity, StateMachine state, BootDecision boot)
     {
         var last = boot.Start.Entries is [.., var entry] ? entry.Index : boot.Start.Snapshot.Index;
         var missing = last.Value - state.Applied.Value;
         return $"It would go on as {identity}: "
+            + (boot.Start.HardState.Recovering ? "finish the recovery of its lost log, " : "")
             + (boot.Repair is null ? "" : "restart its log behind the snapshot that it has received, ")
             + (
                 missing == 0

@@ -17,7 +17,7 @@ public sealed class StartupCorruptionTests
     static readonly (string Name, Action<string> Corrupt)[] Faults =
     [
         ("last log record", member => FileFaults.Flip(Segment(member), FileFaults.UsedBytes(Segment(member)) - 1)),
-        ("table", member => FileFaults.Flip(Files(member, "*.sst")[^1], 10)),
+        ("tables", member => Array.ForEach(Files(member, "*.sst"), table => FileFaults.Flip(table, 10))),
         ("pointer to the state", member => FileFaults.Flip(Path.Combine(member, "state", "current"), 10)),
         ("end of the log", member => FileFaults.Zero(Segment(member), 1024, FileFaults.UsedBytes(Segment(member)))),
         ("everything but the peers file", LoseAllButPeers),
@@ -35,6 +35,7 @@ public sealed class StartupCorruptionTests
         foreach (var (name, corrupt) in Faults)
         {
             await load.ProgressAsync(10, Token);
+            await load.VerifyAsync(victim, revision: 0, Token);
             await victim.StopAsync();
             corrupt(MemberDirectory(victim));
             var logged = victim.Log().Length;

@@ -101,6 +101,15 @@ public sealed partial class DataDirectoryTests
         }
     }
 
+    [Fact]
+    public void A_log_that_lost_its_restart_is_not_taken_for_an_interrupted_installation()
+    {
+        var log = new WalContent(Hard(1, 0, 0), new(LogIndex.Zero, Term.Zero, Config), [], null);
+        var installed = new InstalledSnapshot(new(100), new(3));
+        Assert.NotNull(BootRule.Decide(log, new(100), new(3), Config, installed).Repair);
+        Assert.Throws<StorageException>(() => BootRule.Decide(log, new(101), new(3), Config, installed));
+    }
+
     [Theory]
     [InlineData("CURRENT")]
     [InlineData("MANIFEST-*")]
