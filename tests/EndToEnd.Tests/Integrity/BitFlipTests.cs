@@ -31,7 +31,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
             "--heartbeat-interval=50",
             "--election-timeout=500",
             "--snapshot-catchup-entries=50",
-            "--scrub-interval=500ms",
+            "--scrub-interval=250ms",
             "--scrub-bytes-per-second=256MiB",
             // The check would delay each replacement by five seconds.
             "--strict-reconfig-check=false"
@@ -48,7 +48,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
             }
             await load.VerifyAsync(Token);
         }
-        catch (Exception e) when (e is not OperationCanceledException)
+        catch (Exception e) when (!Token.IsCancellationRequested)
         {
             Assert.Fail($"BIT_FLIP_SEED={Seed}: {e}\n{cluster.Logs()}");
         }
@@ -82,7 +82,21 @@ public sealed class BitFlipTests(ITestOutputHelper output)
             victim.Start();
         }
         await load.VerifyAsync(victim, revision: 0, Token);
+        await ScrubbedAsync(victim);
+        await load.VerifyAsync(victim, revision: 0, Token);
         await load.ProgressAsync(5, Token);
+    }
+
+    /// <summary>Reads may be served from memory, so only the scrubber shows that no corrupt file is left.</summary>
+    static async Task ScrubbedAsync(MemberProcess member)
+    {
+        using var http = new HttpClient();
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        timeout.CancelAfter(TimeSpan.FromMinutes(2));
+        var url = new Uri($"{member.ClientUrl}/metrics");
+        string[] pending = ["\nstorecluster_scrub_passes_total 0\n", "\nstorecluster_state_corrupt 1\n"];
+        while (pending.Any((await http.GetStringAsync(url, timeout.Token)).Contains))
+            await Task.Delay(50, timeout.Token);
     }
 
     /// <summary>Chooses the kind of file first, so that tables do not crowd out the small files.</summary>
