@@ -57,6 +57,7 @@ soak: export DIFFERENTIAL_REQUESTS ?= 100000
 soak: export FAULT_SECONDS ?= 600
 soak: export SNAPSHOT_KILLS ?= 20
 soak: export BIT_FLIPS ?= 200
+soak: export SNAPSHOT_FAULT_CYCLES ?= 10
 soak: export RANGE_MEMORY_MIB ?= 1024
 soak: export MEMORY_SECONDS ?= 1800
 soak: export SALVAGE_SEEDS ?= 3000

@@ -203,8 +203,8 @@ public static class MemberStatefulSet
                 Ports.OfContainer("metrics", Ports.Metrics),
             ],
             Resources = ContainerResources.Store(cluster.Spec),
-            // Startup: five minutes, for a log to be replayed. Liveness asks only whether the process turns over, never
-            // for a quorum: restarting members of a cluster that has lost its quorum makes it worse.
+            // Startup: five minutes, for a log to be replayed. Liveness fails only if the replica loop is blocked, and
+            // tolerates that for a minute. Restarts would make a lost quorum or a slow disk worse.
             // The initial delays cover a normal start, for which each failed probe would be a Warning event.
             StartupProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 2, failureThreshold: 150),
             LivenessProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 10, failureThreshold: 6),

@@ -18,9 +18,11 @@ static class LeadershipHandover
             Log.TransferNotLeading(logger, self, leader);
             return;
         }
+        // Active is false for every follower for a moment after each quorum check.
         var target = status
-            .Followers.Where(f => f is { Active: true, IsLearner: false } && f.Id != status.Id)
-            .MaxBy(f => f.Match);
+            .Followers.Where(f => f is { Away: false, IsLearner: false })
+            .Where(f => !loop.View.Cluster.Diverged.Contains(f.Id))
+            .MaxBy(f => (f.Active, f.Match));
         if (target is null)
         {
             if (status.Config.Voters.Count == 1)
@@ -43,7 +45,7 @@ static class LeadershipHandover
         }
         catch (TimeoutException)
         {
-            Log.TransferFailed(logger, self, "nobody took it in time");
+            Log.TransferFailed(logger, self, "the transfer timed out");
         }
     }
 }

@@ -1,0 +1,97 @@
+using System.Diagnostics;
+using System.Net;
+using Google.Protobuf;
+using LocalCluster;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+
+namespace EndToEnd.Tests;
+
+/// <summary>The leader's replica thread blocks in an apply: strace holds up its read of a row that is not
+/// cached.</summary>
+public sealed class StuckLoopTests
+{
+    static readonly ByteString Key = ByteString.CopyFromUtf8("cold");
+
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_stuck_leader_is_replaced_and_fails_livez_until_it_continues()
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
+        var leader = await cluster.LeaderAsync(Token);
+        var stuck = cluster.Members.First(member => member != leader);
+        var other = new KV.KVClient(leader.Channel);
+        await other.PutAsync(
+            new() { Key = Key, Value = ByteString.CopyFrom(new byte[100_000]) },
+            cancellationToken: Token
+        );
+        await MakeColdLeaderAsync(cluster, stuck);
+
+        using var strace = await BlockReadsAsync(stuck);
+        try
+        {
+            using var blocked = new KV.KVClient(stuck.Channel).PutAsync(
+                new() { Key = Key, PrevKv = true },
+                cancellationToken: Token
+            );
+            await UntilAsync(async () => await LivezAsync(stuck) == HttpStatusCode.ServiceUnavailable);
+            await other.PutAsync(new() { Key = Key }, cancellationToken: Token);
+            Assert.NotEqual(await IdAsync(stuck), (await leader.StatusAsync(Token)).Leader);
+            Assert.Equal(HttpStatusCode.OK, await LivezAsync(leader));
+        }
+        finally
+        {
+            strace.Kill();
+            await strace.WaitForExitAsync(CancellationToken.None);
+        }
+        await UntilAsync(async () => await LivezAsync(stuck) == HttpStatusCode.OK);
+    }
+
+    /// <summary>Flushes and restarts the member, which empties its caches, and makes it the leader.</summary>
+    static async Task MakeColdLeaderAsync(LoopbackCluster cluster, MemberProcess member)
+    {
+        await member.WaitUntilReadyAsync(Token);
+        await new Maintenance.MaintenanceClient(member.Channel).DefragmentAsync(new(), cancellationToken: Token);
+        await member.StopAsync();
+        member.Start();
+        await member.WaitUntilReadyAsync(Token);
+        await new Maintenance.MaintenanceClient((await cluster.LeaderAsync(Token)).Channel).MoveLeaderAsync(
+            new() { TargetID = await IdAsync(member) },
+            cancellationToken: Token
+        );
+    }
+
+    static async Task<Process> BlockReadsAsync(MemberProcess member)
+    {
+        var thread = Directory
+            .GetDirectories($"/proc/{member.ProcessId}/task")
+            .First(task => File.ReadAllText($"{task}/comm") == "replica\n");
+        var arguments = $"-qq -p {Path.GetFileName(thread)} -e trace=pread64 -e inject=pread64:delay_enter=120s";
+        var strace = Shell.Start(new ProcessStartInfo("strace", [.. arguments.Split(' '), "-o", "/dev/null"]));
+        await UntilAsync(async () =>
+            !(await File.ReadAllTextAsync($"{thread}/status", Token)).Contains(
+                "TracerPid:\t0",
+                StringComparison.Ordinal
+            )
+        );
+        return strace;
+    }
+
+    static async Task<ulong> IdAsync(MemberProcess member) => (await member.StatusAsync(Token)).Header.MemberId;
+
+    static async Task<HttpStatusCode> LivezAsync(MemberProcess member)
+    {
+        using var http = new HttpClient();
+        using var response = await http.GetAsync(new Uri($"{member.ClientUrl}/livez"), Token);
+        return response.StatusCode;
+    }
+
+    static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        limit.CancelAfter(TimeSpan.FromSeconds(45));
+        while (!await condition())
+            await Task.Delay(100, limit.Token);
+    }
+}
