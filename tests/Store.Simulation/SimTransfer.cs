@@ -129,9 +129,10 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
     }
 
     /// <summary>One end of the connection. It does not survive a crash of its member.</summary>
-    sealed class Endpoint(SimMember member, long heard)
+    sealed class Endpoint(SimMember member, long opened)
     {
         readonly Replica? replica = member.IsUp ? member.Replica : null;
+        long heard = opened;
         bool isClosed;
 
         public bool IsOpen => !isClosed && member.IsUp && member.Replica == replica;
