@@ -48,31 +48,35 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
                 : Enum.GetValues<Fault>();
             if (Cycles is not null)
                 random.Shuffle(faults);
-            await RunCycleAsync(faults, random);
+            string[] flags = ["--snapshot-catchup-entries=5", "--memory-budget=256MiB"];
+            await using var cluster = LoopbackCluster.Create(Product.Store, 3, folder: null, flags);
+            try
+            {
+                await RunCycleAsync(cluster, faults, random);
+            }
+            catch (Exception) when (!Token.IsCancellationRequested)
+            {
+                output.WriteLine(cluster.Logs());
+                throw;
+            }
         }
     }
 
-    async Task RunCycleAsync(Fault[] faults, Random random)
+    async Task RunCycleAsync(LoopbackCluster cluster, Fault[] faults, Random random)
     {
-        await using var cluster = LoopbackCluster.Create(
-            Product.Store,
-            3,
-            folder: null,
-            "--snapshot-catchup-entries=5",
-            "--memory-budget=256MiB"
-        );
-        var (receiver, behindTrap) = (cluster[2], Ports.Take());
-        await using var trap = new SnapshotTrap(receiver.PeerPort, behindTrap);
-        void StartReceiver() => receiver.Start($"--listen-peer-urls=http://127.0.0.1:{behindTrap}");
-        cluster[0].Start();
-        cluster[1].Start();
-        StartReceiver();
+        var behindTrap = cluster.Members.ToDictionary(member => member.PeerPort, _ => Ports.Take());
+        await using var trap = new SnapshotTrap(behindTrap);
+        void Start(MemberProcess member) =>
+            member.Start($"--listen-peer-urls=http://127.0.0.1:{behindTrap[member.PeerPort]}");
+        var receiver = cluster[2];
+        foreach (var member in cluster.Members)
+            Start(member);
         await cluster.WaitUntilReadyAsync(Token);
         receiver.Kill();
         await FillAsync(cluster, random);
 
         var caught = trap.CatchAsync(round: 2);
-        StartReceiver();
+        Start(receiver);
         foreach (var fault in faults)
         {
             var reset = await caught.WaitAsync(WaitMax, Token);
@@ -93,7 +97,7 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
                 case Fault.KillReceiver:
                     receiver.Kill();
                     reset();
-                    StartReceiver();
+                    Start(receiver);
                     break;
                 case Fault.StopReceiver:
                     var failures = Lines(sender, "failed to send snapshot").Count;
@@ -113,7 +117,7 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
         await receiver.WaitUntilReadyAsync(Token, WaitMax);
         await UntilAsync(() => Lines(survivor, "sent snapshot").Count > 0);
         Assert.All(Lines(survivor, "sent snapshot"), line => Assert.True(line.GetProperty("rounds").GetInt32() > 1));
-        killed.Start();
+        Start(killed);
         await cluster.WaitUntilReadyAsync(Token);
         Assert.Single((await Task.WhenAll(cluster.Members.Select(HashAsync))).Distinct());
     }

@@ -3,23 +3,17 @@ using System.Net.Sockets;
 
 namespace EndToEnd.Tests;
 
-/// <summary>A proxy in front of a peer port that freezes one snapshot connection at the beginning of a chosen round.
-/// All other connections are forwarded.</summary>
+/// <summary>Proxies in front of the peer ports that freeze one snapshot connection at the beginning of a chosen round,
+/// whichever member has dialed it. All other connections are forwarded.</summary>
 sealed class SnapshotTrap : IAsyncDisposable
 {
-    readonly TcpListener listener;
-    readonly int target;
     readonly CancellationTokenSource stopping = new();
     readonly Task accepting;
     Catch? armed;
 
-    public SnapshotTrap(int port, int target)
-    {
-        this.target = target;
-        listener = new(IPAddress.Loopback, port);
-        listener.Start();
-        accepting = AcceptAsync();
-    }
+    /// <param name="targets">For each port to listen on, the port behind it.</param>
+    public SnapshotTrap(IReadOnlyDictionary<int, int> targets) =>
+        accepting = Task.WhenAll(targets.Select(route => AcceptAsync(route.Key, route.Value)));
 
     /// <summary>Each round begins with the list of the checkpoint's files.</summary>
     static ReadOnlySpan<byte> RoundHeader => " CURRENT\n"u8;
@@ -33,17 +27,18 @@ sealed class SnapshotTrap : IAsyncDisposable
     {
         await stopping.CancelAsync();
         await accepting;
-        listener.Dispose();
         stopping.Dispose();
     }
 
-    async Task AcceptAsync()
+    async Task AcceptAsync(int port, int target)
     {
+        using var listener = new TcpListener(IPAddress.Loopback, port);
+        listener.Start();
         var connections = new List<Task>();
         try
         {
             while (true)
-                connections.Add(ForwardAsync(await listener.AcceptTcpClientAsync(stopping.Token)));
+                connections.Add(ForwardAsync(await listener.AcceptTcpClientAsync(stopping.Token), target));
         }
         catch (OperationCanceledException)
         {
@@ -51,16 +46,18 @@ sealed class SnapshotTrap : IAsyncDisposable
         }
     }
 
-    async Task ForwardAsync(TcpClient accepted)
+    async Task ForwardAsync(TcpClient accepted, int target)
     {
         using var from = accepted;
         using var to = new TcpClient { NoDelay = true };
         using var frozen = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
         from.NoDelay = true;
         await to.ConnectAsync(IPAddress.Loopback, target, stopping.Token);
-        var inward = CopyUntilCaughtAsync(from.GetStream(), to.GetStream());
-        var outward = to.GetStream().CopyToAsync(from.GetStream(), frozen.Token);
-        if (await Task.WhenAny(inward, outward) != inward || await inward is not { } caught)
+        var first = await Task.WhenAny(
+            CopyUntilCaughtAsync(from.GetStream(), to.GetStream(), frozen.Token),
+            CopyUntilCaughtAsync(to.GetStream(), from.GetStream(), frozen.Token)
+        );
+        if (await first is not { } caught)
             return;
         await frozen.CancelAsync();
         var reset = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -69,16 +66,16 @@ sealed class SnapshotTrap : IAsyncDisposable
     }
 
     /// <returns>Null if the connection was closed.</returns>
-    async Task<Catch?> CopyUntilCaughtAsync(NetworkStream from, NetworkStream to)
+    async Task<Catch?> CopyUntilCaughtAsync(NetworkStream from, NetworkStream to, CancellationToken frozen)
     {
         // The end of the previous read stays in front, because a header can span two reads.
         var (buffer, kept, round) = (new byte[256 << 10], RoundHeader.Length - 1, 0);
-        while (await from.ReadAsync(buffer.AsMemory(kept), stopping.Token) is > 0 and var count)
+        while (await from.ReadAsync(buffer.AsMemory(kept), frozen) is > 0 and var count)
         {
             round += buffer.AsSpan(0, kept + count).Count(RoundHeader);
             if (Volatile.Read(ref armed)?.Round <= round && Interlocked.Exchange(ref armed, null) is { } caught)
                 return caught;
-            await to.WriteAsync(buffer.AsMemory(kept, count), stopping.Token);
+            await to.WriteAsync(buffer.AsMemory(kept, count), frozen);
             buffer.AsSpan(count, kept).CopyTo(buffer);
         }
         return null;

@@ -18,15 +18,16 @@ public sealed class StuckLoopTests
     [Fact]
     public async Task A_stuck_leader_is_replaced_and_fails_livez_until_it_continues()
     {
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
-        var leader = await cluster.LeaderAsync(Token);
-        var stuck = cluster.Members.First(member => member != leader);
-        var other = new KV.KVClient(leader.Channel);
-        await other.PutAsync(
-            new() { Key = Key, Value = ByteString.CopyFrom(new byte[100_000]) },
-            cancellationToken: Token
+        await using var cluster = await LoopbackCluster.StartAsync(
+            Product.Store,
+            3,
+            Token,
+            null,
+            "--memory-budget=256MiB"
         );
-        await MakeColdLeaderAsync(cluster, stuck);
+        await WriteColdRowAsync(await cluster.LeaderAsync(Token));
+        var stuck = await cluster.LeaderAsync(Token);
+        var other = cluster.Members.First(member => member != stuck);
 
         using var strace = await BlockReadsAsync(stuck);
         try
@@ -36,9 +37,9 @@ public sealed class StuckLoopTests
                 cancellationToken: Token
             );
             await UntilAsync(async () => await LivezAsync(stuck) == HttpStatusCode.ServiceUnavailable);
-            await other.PutAsync(new() { Key = Key }, cancellationToken: Token);
-            Assert.NotEqual(await IdAsync(stuck), (await leader.StatusAsync(Token)).Leader);
-            Assert.Equal(HttpStatusCode.OK, await LivezAsync(leader));
+            await new KV.KVClient(other.Channel).PutAsync(new() { Key = Key }, cancellationToken: Token);
+            Assert.NotEqual(await IdAsync(stuck), (await other.StatusAsync(Token)).Leader);
+            Assert.Equal(HttpStatusCode.OK, await LivezAsync(other));
         }
         finally
         {
@@ -48,18 +49,17 @@ public sealed class StuckLoopTests
         await UntilAsync(async () => await LivezAsync(stuck) == HttpStatusCode.OK);
     }
 
-    /// <summary>Flushes and restarts the member, which empties its caches, and makes it the leader.</summary>
-    static async Task MakeColdLeaderAsync(LoopbackCluster cluster, MemberProcess member)
+    /// <summary>Later writes evict the row from the caches, and a defragmentation flushes it.</summary>
+    static async Task WriteColdRowAsync(MemberProcess member)
     {
-        await member.WaitUntilReadyAsync(Token);
+        var (kv, value) = (new KV.KVClient(member.Channel), ByteString.CopyFrom(new byte[200_000]));
+        await kv.PutAsync(new() { Key = Key, Value = value }, cancellationToken: Token);
+        for (var n = 0; n < 200; n++)
+            await kv.PutAsync(
+                new() { Key = ByteString.CopyFromUtf8($"k{n}"), Value = value },
+                cancellationToken: Token
+            );
         await new Maintenance.MaintenanceClient(member.Channel).DefragmentAsync(new(), cancellationToken: Token);
-        await member.StopAsync();
-        member.Start();
-        await member.WaitUntilReadyAsync(Token);
-        await new Maintenance.MaintenanceClient((await cluster.LeaderAsync(Token)).Channel).MoveLeaderAsync(
-            new() { TargetID = await IdAsync(member) },
-            cancellationToken: Token
-        );
     }
 
     static async Task<Process> BlockReadsAsync(MemberProcess member)
