@@ -162,6 +162,14 @@ groups:
         annotations:
           summary: "{{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota on {{ $labels.pod }}."
           description: At 100 % writes are refused with NOSPACE. Compact, delete, or raise the quota.
+      - alert: StoreDiskFull
+        expr: storecluster_disk_space_low{job=~"etcd/.*"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The volume of {{ $labels.pod }} of {{ $labels.job }} is full.
+          description: The member runs on its disk reserve. Raise spec.storage.size, or delete keys and compact.
   - name: store-backup
     # Every agent reports on the whole location, so these are the best over agents. Their job is backup/NAMESPACE/CLUSTER: etcd's mixin counts the ups of its jobs as members.
     # One age wakes people: spec.backup.recoveryPointSeconds where the operator judges, and its default, 300 s, where nobody does. The first of these two alerts is for the one, the second for the other.

@@ -56,7 +56,11 @@ static class StorageCondition
             return new ConditionValue(
                 "False",
                 Reason.NoSpace,
-                $"the quota is used up{Used(diagnosis, full)}, so writes are refused. {MakeRoom(diagnosis.View, full)}"
+                IsWithinQuota(diagnosis.View.Reports[full])
+                    ? "a volume is full, so writes are rejected. Raise spec.storage.size, or delete keys and compact."
+                        + " The alarm then clears automatically"
+                    : $"the quota is used up{Used(diagnosis, full)}, so writes are refused."
+                        + $" {MakeRoom(diagnosis.View, full)}"
             );
         return diagnosis.View.Reports.Count == 0
             ? new ConditionValue("Unknown", Reason.NotObserved, "no member answers")
@@ -85,6 +89,9 @@ static class StorageCondition
             + " majority has the same data: bring back members that do not answer, and run etcdctl alarm disarm. If"
             + " the alarm comes back, go back to a backup with a StoreRestore";
     }
+
+    /// <summary>An alarm of the quota clears once an eighth of it is free, so the cause must be the disk.</summary>
+    static bool IsWithinQuota(MemberReport report) => report.DbInUseBytes < report.QuotaBytes / 8 * 7;
 
     static string Used(Diagnosis diagnosis, MemberName member) =>
         diagnosis.View.Reports[member] is { QuotaBytes: > 0 } report

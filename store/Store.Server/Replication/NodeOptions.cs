@@ -10,6 +10,9 @@ namespace Store.Server;
 static class NodeOptions
 {
     public static ReplicaOptions Replica(ServerOptions options, NodeId self) =>
+        Replica(options, self, DiskLayout.Of(options.WalDirectory ?? options.DataDirectory));
+
+    static ReplicaOptions Replica(ServerOptions options, NodeId self, DiskLayout disk) =>
         new()
         {
             Raft = new()
@@ -28,13 +31,10 @@ static class NodeOptions
             StrictReconfigCheck = options.StrictReconfigCheck,
             CatchUpEntries = (ulong)Math.Max(0, options.SnapshotCatchUpEntries),
             PendingBytesMax = options.Memory.Proposals + options.RequestBytesMax,
-            LogMemoryBytes = options.Memory.Log,
-            CatchUpBytes = options.Memory.CatchUpLog,
-            AwaitedLogBytes = Math.Min(options.Memory.AwaitedLog, LogVolumeBytes(options) / 8),
+            LogMemoryBytes = Math.Min(options.Memory.Log, disk.LogBytes),
+            CatchUpBytes = Math.Min(options.Memory.CatchUpLog, disk.SegmentBytes),
+            AwaitedLogBytes = Math.Min(options.Memory.AwaitedLog, disk.LogBytes / 2),
         };
-
-    static long LogVolumeBytes(ServerOptions options) =>
-        Volume.Of(options.WalDirectory ?? options.DataDirectory).TotalBytes;
 
     public static StateOptions State(ServerOptions options) =>
         new()

@@ -148,6 +148,9 @@ public sealed partial class ReplicaLoop : IDisposable
     internal Task<Reply> ProposeAsync(Command command, RunningRequest? request)
     {
         var id = NextRequestId();
+        // In the log, a write that is going to be rejected would still use up the disk reserve.
+        if (view.Cluster.IsDiskFull && RequestValidation.QuotaCost(command) > 0)
+            return Task.FromResult(new Reply(id, StoreError.NoSpace, null));
         command.RequestId = id;
         replica.State.Seal(command, new(Random.Shared.NextInt64(1, long.MaxValue)));
         // Encoded here, on the caller's thread: the loop's time is what bounds throughput.
@@ -164,6 +167,8 @@ public sealed partial class ReplicaLoop : IDisposable
     internal Task<Reply> ProposePutAsync(ReadOnlySpan<byte> put, RunningRequest? request)
     {
         var id = NextRequestId();
+        if (view.Cluster.IsDiskFull)
+            return Task.FromResult(new Reply(id, StoreError.NoSpace, null));
         var quotaBytes = replica.State.SealedQuotaBytes;
         var size = PutCommand.Size(id, quotaBytes, put.Length);
         if (size > options.RequestBytesMax)

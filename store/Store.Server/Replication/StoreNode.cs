@@ -234,6 +234,7 @@ public sealed class StoreNode : IAsyncDisposable
             FailWithAsync(
                 Task.Run(() => upkeep.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
             ),
+            FailWithAsync(Task.Run(() => NewDiskMonitor().RunAsync(stopping.Token), CancellationToken.None)),
             FailWithAsync(new ContentChecks(options.Integrity, Loop, time).RunAsync(stopping.Token))
         );
     }
@@ -249,6 +250,17 @@ public sealed class StoreNode : IAsyncDisposable
             time,
             logger,
             stopping.Token
+        );
+
+    DiskMonitor NewDiskMonitor() =>
+        new(
+            data.Reserves,
+            Loop,
+            network.IsConnected,
+            () => Volatile.Read(ref engine).IsBusy,
+            GiveSpaceBack,
+            time,
+            logger
         );
 
     /// <summary>Work in the background that nobody expects to fail must not end in silence. The shutdown waits for it,

@@ -88,7 +88,7 @@ sealed class CommandRunner(
             return StoreError.CorruptCluster;
         if (auth.Enabled && auth.Check(command) is not StoreError.None and var denied)
             return denied;
-        var error = quota.Admit(CostOf(command), command.QuotaBytes);
+        var error = quota.Admit(RequestValidation.QuotaCost(command), command.QuotaBytes);
         if (error != StoreError.None)
             return error;
         return command.OperationCase switch
@@ -105,6 +105,7 @@ sealed class CommandRunner(
             Operation.MemberAttributes => SetAttributes(command.MemberAttributes),
             Operation.ClusterVersion => SetVersion(command.ClusterVersion),
             Operation.Divergence => Judge(command.Divergence),
+            Operation.DiskSpace => SetDisk(command.DiskSpace),
             Operation.Downgrade => Downgrade(command.Downgrade),
             _ when auth.TryRun(command, index, store.Revision, out error, out response) => error,
             // Skipping what a newer version wrote would part this member's state from the others' for good.
@@ -222,6 +223,14 @@ sealed class CommandRunner(
         return StoreError.None;
     }
 
+    StoreError SetDisk(DiskSpace report)
+    {
+        cluster.SetDisk(new(report.MemberId), report.Level);
+        if (!cluster.HasAlarm(AlarmType.Nospace))
+            quota.RefusedCost = 0;
+        return StoreError.None;
+    }
+
     StoreError SetVersion(ClusterVersion version)
     {
         cluster.SetVersion(version.Version);
@@ -266,15 +275,6 @@ sealed class CommandRunner(
     }
 
     ResponseHeader Header() => Responses.Header(store.Revision);
-
-    static long CostOf(Command command) =>
-        command.OperationCase switch
-        {
-            Operation.Put => RequestValidation.QuotaCost(command.Put),
-            Operation.Txn => RequestValidation.QuotaCost(command.Txn),
-            Operation.LeaseGrant => LeaseTable.Cost,
-            _ => 0,
-        };
 
     static bool IsRefusedWhenCorrupt(Operation operation) =>
         operation

@@ -102,5 +102,5 @@ public static class LoggedCommand
             is >= Command.PutFieldNumber
                 and <= Command.ClusterVersionFieldNumber
                 or >= Command.DivergenceFieldNumber
-                and <= Command.RestoreFieldNumber;
+                and <= Command.DiskSpaceFieldNumber;
 }

@@ -1,4 +1,5 @@
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
 using Store.Raft;
 
 namespace Store.State;
@@ -32,6 +33,8 @@ sealed class Quota(MvccStore store, LeaseTable leases, ClusterTable cluster)
     {
         if (cost == 0)
             return StoreError.None;
+        if (cluster.View.IsDiskFull)
+            return StoreError.NoSpace;
         var isFull = cluster.HasAlarm(AlarmType.Nospace) && !Clear(cost, quotaBytes);
         if (!isFull && (quotaBytes == 0 || LiveBytes + cost <= quotaBytes))
             return StoreError.None;
@@ -62,7 +65,10 @@ sealed class Quota(MvccStore store, LeaseTable leases, ClusterTable cluster)
             return false;
         RefusedCost = 0;
         foreach (var alarm in cluster.View.Alarms)
-            if (alarm.Alarm == AlarmType.Nospace)
+            if (
+                alarm.Alarm == AlarmType.Nospace
+                && cluster.View.Disks.GetValueOrDefault(new(alarm.MemberID)) != DiskLevel.Full
+            )
                 cluster.Clear(new(alarm.MemberID), AlarmType.Nospace);
         return true;
     }

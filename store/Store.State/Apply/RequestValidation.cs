@@ -1,5 +1,6 @@
 using System.Text;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
@@ -135,5 +136,15 @@ public static class RequestValidation
             RequestOp.RequestOneofCase.RequestDeleteRange => CheckDeleteRange(operation.RequestDeleteRange),
             RequestOp.RequestOneofCase.RequestTxn => CheckOperations(operation.RequestTxn, operationsMax),
             _ => StoreError.KeyNotFound,
+        };
+
+    /// <summary>Zero for a command that cannot add data.</summary>
+    public static long QuotaCost(Command command) =>
+        command.OperationCase switch
+        {
+            Command.OperationOneofCase.Put => QuotaCost(command.Put),
+            Command.OperationOneofCase.Txn => QuotaCost(command.Txn),
+            Command.OperationOneofCase.LeaseGrant => LeaseTable.Cost,
+            _ => 0,
         };
 }

@@ -33,12 +33,14 @@ public static class MetaKeys
         AlarmKind = 19,
         UserKind = 20,
         RoleKind = 21,
-        TimeKind = 22;
+        TimeKind = 22,
+        DiskKind = 23;
 
     public static readonly byte[] Leases = [LeaseKind];
     public static readonly byte[] Members = [MemberKind];
     public static readonly byte[] RemovedMembers = [RemovedKind];
     public static readonly byte[] Alarms = [AlarmKind];
+    public static readonly byte[] Disks = [DiskKind];
     public static readonly byte[] Users = [UserKind];
     public static readonly byte[] Roles = [RoleKind];
 
@@ -53,6 +55,8 @@ public static class MetaKeys
     public static byte[] RemovedMember(Raft.NodeId id) => Numbered(RemovedKind, id.Value);
 
     public static byte[] Alarm(Raft.NodeId member, int type) => [.. Numbered(AlarmKind, member.Value), (byte)type];
+
+    public static byte[] Disk(Raft.NodeId member) => Numbered(DiskKind, member.Value);
 
     public static byte[] User(string name) => [UserKind, .. System.Text.Encoding.UTF8.GetBytes(name)];
 

@@ -64,6 +64,11 @@ sealed class ClusterTable(AppliedBatch batch)
             Incarnation = engine.Get(Table.Meta, MetaKeys.Incarnation) is { } incarnation
                 ? BinaryPrimitives.ReadUInt64BigEndian(incarnation)
                 : 0,
+            Disks = Rows(MetaKeys.Disks)
+                .ToImmutableSortedDictionary(
+                    row => new NodeId(MetaKeys.NumberIn(row.Key)),
+                    row => (DiskLevel)row.Value[0]
+                ),
             FormerIncarnations = Incarnations.Decode(engine.Get(Table.Meta, MetaKeys.FormerIncarnations)),
             Diverged = Marked(DivergedMark),
             Corrupted = Marked(CorruptedMark),
@@ -127,6 +132,26 @@ sealed class ClusterTable(AppliedBatch batch)
                 Version = attributes.Version,
             }
         );
+    }
+
+    /// <summary>Records the level. The member has a NOSPACE alarm for as long as it is full.</summary>
+    public void SetDisk(NodeId member, DiskLevel level)
+    {
+        var former = View.Disks.GetValueOrDefault(member);
+        if (level is DiskLevel.Low or DiskLevel.Full && View.Members.ContainsKey(member))
+        {
+            batch.Put(Table.Meta, MetaKeys.Disk(member), new[] { (byte)level });
+            View = View with { Disks = View.Disks.SetItem(member, level) };
+        }
+        else if (former != DiskLevel.Sufficient)
+        {
+            batch.Delete(Table.Meta, MetaKeys.Disk(member));
+            View = View with { Disks = View.Disks.Remove(member) };
+        }
+        if (View.Disks.GetValueOrDefault(member) == DiskLevel.Full)
+            Raise(member, AlarmType.Nospace);
+        else if (former == DiskLevel.Full)
+            Clear(member, AlarmType.Nospace);
     }
 
     public void SetVersion(string version)
@@ -223,6 +248,7 @@ sealed class ClusterTable(AppliedBatch batch)
 
     void Remove(NodeId id)
     {
+        SetDisk(id, DiskLevel.Sufficient);
         batch.Delete(Table.Meta, MetaKeys.Member(id));
         batch.Put(Table.Meta, MetaKeys.RemovedMember(id), default);
         View = View with { Members = View.Members.Remove(id), Removed = View.Removed.Add(id) };

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Store.Protocol.Replicated;
 using Store.Raft;
 
 namespace Store.State;
@@ -34,6 +35,13 @@ public sealed record ClusterView(
     /// <summary>Members that have reported corrupt files. Each has a CORRUPT alarm in its name, which by itself stops
     /// no member: checksums keep corrupt data from being served.</summary>
     public ImmutableSortedSet<NodeId> Corrupted { get; init; } = [];
+
+    /// <summary>The members that are short of disk space.</summary>
+    public ImmutableSortedDictionary<NodeId, DiskLevel> Disks { get; init; } =
+        ImmutableSortedDictionary<NodeId, DiskLevel>.Empty;
+
+    /// <summary>A quorum depends on a member whose disk is full, so the data must not grow.</summary>
+    public bool IsDiskFull => !Disks.IsEmpty && Disks.ContainsValue(DiskLevel.Full);
 
     /// <summary>Where a downgrade under way goes, "3.6.0"; empty when there is none.</summary>
     public string DowngradeTarget { get; init; } = "";

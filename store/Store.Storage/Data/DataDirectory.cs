@@ -32,6 +32,7 @@ public sealed record OpenedStorage(
 ///     wal/                  the Raft log
 ///       quarantine/         a corrupt log, until the member has been rebuilt
 ///     quarantine/           a corrupt state/, likewise
+///     reserve/              see <see cref="DiskReserve"/>
 ///     state/                the engine's folders, see <see cref="StateFolders"/>
 /// </code>
 /// A start:
@@ -56,6 +57,7 @@ public sealed partial class DataDirectory : IDisposable
         "peers.tmp",
         "wal",
         "state",
+        DiskReserve.Name,
         QuarantineName,
     ];
 
@@ -71,6 +73,9 @@ public sealed partial class DataDirectory : IDisposable
     }
 
     public string Path { get; }
+
+    /// <summary>The reserve of the data directory, then that of the log if it is on another file system.</summary>
+    public IReadOnlyList<DiskReserve> Reserves { get; private set; } = [];
 
     /// <summary>Null until the member has begun (<see cref="Begin"/>): a fresh directory.</summary>
     public DataOwner? Identity { get; private set; }
@@ -102,6 +107,7 @@ public sealed partial class DataDirectory : IDisposable
         var directory = new DataDirectory(path, walFolder, TakeLock(path));
         try
         {
+            directory.OpenReserves();
             directory.Inspect();
             return directory;
         }
@@ -181,6 +187,13 @@ public sealed partial class DataDirectory : IDisposable
         }
     }
 
+    void OpenReserves()
+    {
+        Reserves = Volume.Of(WalFolder).IsSameAs(Volume.Of(Member)) ? [new(Member)] : [new(Member), new(WalFolder)];
+        foreach (var reserve in Reserves)
+            reserve.MakeRoom(DiskReserve.StartupBytes);
+    }
+
     void Inspect()
     {
         var mode = File.GetUnixFileMode(Path);
@@ -221,6 +234,7 @@ public sealed partial class DataDirectory : IDisposable
             walOptions with
             {
                 Identity = new(identity.ClusterId, identity.Member.Value),
+                Reserve = Reserves[^1],
             }
         );
         try
@@ -247,7 +261,8 @@ public sealed partial class DataDirectory : IDisposable
                     $"{WalFolder}: files of etcd's log are here, too, and are left alone; remove them when you"
                         + " will not go back to etcd"
                 );
-            return new(log, content, RocksEngine.Open(folders.Current, rocksOptions), folders.Installed);
+            var engine = RocksEngine.Open(folders.Current, rocksOptions with { Reserve = Reserves[0] });
+            return new(log, content, engine, folders.Installed);
         }
         catch
         {
@@ -301,7 +316,8 @@ public sealed partial class DataDirectory : IDisposable
     }
 
     /// <summary>Sends, receives and installs snapshots of the state. After <see cref="OpenStorage"/>.</summary>
-    public SnapshotStore Snapshots => new(folders ?? throw new InvalidOperationException("the storage is not open"));
+    public SnapshotStore Snapshots =>
+        new(folders ?? throw new InvalidOperationException("the storage is not open"), Reserves[0]);
 
     public void Dispose() => heldLock.Dispose();
 }

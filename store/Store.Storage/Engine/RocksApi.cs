@@ -79,6 +79,18 @@ static unsafe partial class RocksApi
     internal static partial void rocksdb_options_set_max_write_buffer_number(nint options, int count);
 
     [LibraryImport(Library)]
+    internal static partial void rocksdb_options_set_target_file_size_base(nint options, ulong bytes);
+
+    [LibraryImport(Library)]
+    internal static partial void rocksdb_options_set_max_bytes_for_level_base(nint options, ulong bytes);
+
+    [LibraryImport(Library)]
+    internal static partial void rocksdb_options_set_max_compaction_bytes(nint options, ulong bytes);
+
+    [LibraryImport(Library)]
+    internal static partial void rocksdb_options_set_manifest_preallocation_size(nint options, nuint bytes);
+
+    [LibraryImport(Library)]
     internal static partial void rocksdb_options_set_compression(nint options, int compression);
 
     [LibraryImport(Library)]

@@ -9,6 +9,9 @@ public sealed record RocksOptions
     public long MemtableBytes { get; init; } = 32 << 20;
     public long BlockCacheBytes { get; init; } = 32 << 20;
 
+    /// <summary>Released as needed before flushes and compactions.</summary>
+    public DiskReserve? Reserve { get; init; }
+
     /// <summary>Told how long each <see cref="RocksEngine.Write"/> took, on the caller's thread.</summary>
     public Action<TimeSpan>? Committed { get; init; }
 
@@ -229,6 +232,16 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     }
 
     public IEnumerable<byte[]> Saved() => SavedPieces.Read(folder);
+
+    /// <summary>Whether a flush or a compaction is running.</summary>
+    public bool IsBusy
+    {
+        get
+        {
+            using var use = database.Use();
+            return database.IsBusy;
+        }
+    }
 
     public long AllocatedBytes
     {

@@ -62,7 +62,7 @@ sealed unsafe partial class DatabaseHandle : NativeHandle
     /// <param name="readOnly">What was durable at that moment. Takes no lock and writes nothing.</param>
     internal static DatabaseHandle Open(string folder, RocksOptions options, bool readOnly, EngineCorruption corruption)
     {
-        using var settings = new RocksSettings(options);
+        using var settings = new RocksSettings(options, DiskLayout.Of(folder));
         BackgroundErrors.Listen(settings.Database, corruption);
         var names = RocksSettings.Names;
         var families = new nint[names.Length];
@@ -97,6 +97,8 @@ sealed unsafe partial class DatabaseHandle : NativeHandle
         foreach (var family in Families)
             rocksdb_compact_range_cf(handle, family, 0, 0, 0, 0);
     }
+
+    internal bool IsBusy => Sum("rocksdb.num-running-flushes") + Sum("rocksdb.num-running-compactions") > 0;
 
     internal nint FamilyOf(Table table) => families[(int)table + 1];
 

@@ -19,11 +19,14 @@ sealed class RocksSettings : IDisposable
     internal static readonly string[] Names = ["default", "revisions", "meta"];
 
     readonly nint cache;
+    readonly DiskLayout layout;
 
     internal static string NameOf(Table table) => Names[(int)table + 1];
 
-    internal RocksSettings(RocksOptions options)
+    internal RocksSettings(RocksOptions options, DiskLayout layout)
     {
+        this.layout = layout;
+        var memtableBytes = Math.Min(options.MemtableBytes, layout.MemtableBytes);
         cache = rocksdb_cache_create_lru((nuint)options.BlockCacheBytes);
         Database = rocksdb_options_create();
         rocksdb_options_set_create_if_missing(Database, 1);
@@ -42,14 +45,17 @@ sealed class RocksSettings : IDisposable
         var checksums = rocksdb_file_checksum_gen_crc32c_factory_create();
         rocksdb_options_set_file_checksum_gen_factory(Database, checksums);
         rocksdb_file_checksum_gen_factory_destroy(checksums);
+        rocksdb_options_set_manifest_preallocation_size(Database, 64 << 10);
+        if (options.Reserve is { } reserve)
+            ReserveListener.Listen(Database, reserve);
         Families =
         [
             Family(64 << 10, 4 << 10, Uncompressed),
             // Revisions are written in order of their keys: larger blocks compress better, and their index stays small.
-            Family(options.MemtableBytes, 8 << 10, Lz4),
+            Family(memtableBytes, 8 << 10, Lz4),
             // Each batch rewrites a few rows here. With half of the memory this table is never the one that causes a
             // flush.
-            Family(options.MemtableBytes / 2, 4 << 10, Uncompressed),
+            Family(memtableBytes / 2, 4 << 10, Uncompressed),
         ];
     }
 
@@ -65,6 +71,10 @@ sealed class RocksSettings : IDisposable
         rocksdb_options_set_max_write_buffer_number(options, 2);
         rocksdb_options_set_compression(options, compression);
         rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
+        // A compaction writes its output before it deletes its input, so it must fit into the disk reserve.
+        rocksdb_options_set_target_file_size_base(options, (ulong)layout.TableFileBytes);
+        rocksdb_options_set_max_bytes_for_level_base(options, (ulong)layout.LevelBytes);
+        rocksdb_options_set_max_compaction_bytes(options, (ulong)layout.LevelBytes);
         var table = rocksdb_block_based_options_create();
         rocksdb_block_based_options_set_block_size(table, (nuint)blockBytes);
         rocksdb_block_based_options_set_block_cache(table, cache);

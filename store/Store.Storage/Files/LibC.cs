@@ -50,6 +50,13 @@ static partial class LibC
     [LibraryImport("libc", EntryPoint = "statfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int StatFileSystem(string path, out FileSystemStatus status);
 
+    /// <summary>FALLOC_FL_KEEP_SIZE and EOPNOTSUPP.</summary>
+    internal const int KeepSize = 1,
+        NotSupported = 95;
+
+    [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
+    internal static partial int Allocate(SafeHandle file, int mode, long offset, long length);
+
     /// <summary>_SC_PHYS_PAGES.</summary>
     internal const int PhysicalPages = 85;
 

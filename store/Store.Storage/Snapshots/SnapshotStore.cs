@@ -33,8 +33,10 @@ public sealed class SnapshotStore
     internal static readonly RocksOptions ForALook = new() { MemtableBytes = 1 << 20, BlockCacheBytes = 1 << 20 };
 
     readonly StateFolders folders;
+    readonly DiskReserve reserve;
 
-    internal SnapshotStore(StateFolders folders) => this.folders = folders;
+    internal SnapshotStore(StateFolders folders, DiskReserve reserve) =>
+        (this.folders, this.reserve) = (folders, reserve);
 
     /// <summary>
     /// Makes a checkpoint to send. Blocks for a flush, and while the index of keys is being saved; safe beside writers.
@@ -139,6 +141,6 @@ public sealed class SnapshotStore
         // First: the log may begin behind this snapshot already. If this fails, the next start puts it in use.
         received.IsInstalled = true;
         folders.Use(received.Folder, new(received.Metadata.Index, received.Metadata.Term));
-        return RocksEngine.Open(received.Folder, options);
+        return RocksEngine.Open(received.Folder, options with { Reserve = reserve });
     }
 }

@@ -7,7 +7,7 @@ namespace Store.Storage;
 /// fdatasync has only data to write. It works in small synced steps with pauses, so that it does not get in the way of
 /// the log's own syncs, and without pauses once the log waits.
 /// </summary>
-sealed class SegmentPreparer(string folder) : IDisposable
+sealed class SegmentPreparer(string folder, DiskReserve? reserve = null) : IDisposable
 {
     const int StepBytes = 1 << 20;
     const int CallBytes = 64 << 10;
@@ -76,6 +76,7 @@ sealed class SegmentPreparer(string folder) : IDisposable
     SafeFileHandle Create(long segmentBytes, Func<bool> pause) =>
         Disk.Try(DraftPath, $"cannot prepare the next segment of {segmentBytes} bytes", () =>
         {
+            reserve?.MakeRoom(segmentBytes + DiskReserve.StartupBytes);
             var file = File.OpenHandle(
                 DraftPath,
                 FileMode.Create,

@@ -5,7 +5,11 @@ namespace Store.Storage;
 
 public sealed record WalOptions
 {
+    /// <summary>Less on a small file system; see <see cref="DiskLayout"/>.</summary>
     public int SegmentBytes { get; init; } = 64 << 20;
+
+    /// <summary>Released as needed before a segment is created.</summary>
+    public DiskReserve? Reserve { get; init; }
 
     /// <summary>False only for `--unsafe-no-fsync`.</summary>
     public bool Sync { get; init; } = true;
@@ -115,7 +119,8 @@ public sealed class WriteAheadLog : IDisposable
     {
         Disk.CreateFolder(folder);
         var recovery = WalRecovery.Read(folder, options.Identity);
-        var ahead = new SegmentPreparer(folder);
+        options = options with { SegmentBytes = Math.Min(options.SegmentBytes, DiskLayout.Of(folder).SegmentBytes) };
+        var ahead = new SegmentPreparer(folder, options.Reserve);
         try
         {
             Disk.Try(ahead.DraftPath, "cannot be removed", () => File.Delete(ahead.DraftPath));

@@ -6,144 +6,218 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>A whole member on a disk that becomes full. The disk is a tmpfs of the test's own; mounting needs
-/// root.</summary>
+/// <summary>Real members on disks that become full. Each disk is a tmpfs of the test; mounting needs root.</summary>
 public sealed class FullDiskTests
 {
     const int ValueBytes = 256 * 1024;
 
-    /// <summary>More than fits: the test ends by itself whatever the member does.</summary>
-    const int WritesMax = 4_000;
+    /// <summary>More than fits, so that a test ends whatever the member does.</summary>
+    const int WritesMax = 1_000;
 
-    [Fact]
-    public async Task A_full_disk_ends_the_member_with_one_line_and_loses_nothing_acknowledged()
+    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
+
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public async Task A_disk_that_another_process_has_filled_is_cleaned_up_from_within(bool stopped, bool inodes)
     {
-        var cancellationToken = TestContext.Current.CancellationToken;
+        const int keys = 100;
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
-        using var disk = SmallDisk.Mount(cluster[0].DataDirectory);
-        cluster[0].Start();
-        await cluster[0].WaitUntilReadyAsync(cancellationToken);
+        var member = cluster[0];
+        using var disk = SmallDisk.Mount(member.DataDirectory);
+        await StartAsync(member);
+        for (var n = 0; n < keys; n++)
+            await PutAsync(member, n);
+        await UntilAsync(member, () => Task.FromResult(disk.HasReserve));
 
-        var acknowledged = await WriteUntilItEndsAsync(cluster[0], cluster[0], cancellationToken);
-        await EndsWithOneLineAsync(cluster[0]);
+        if (stopped)
+            member.Kill();
+        disk.Fill(inodes);
+        if (stopped)
+            await StartAsync(member);
+        await UntilAsync(member, () => HasAlarmAsync(member));
 
-        disk.Grow();
-        cluster[0].Start();
-        await cluster[0].WaitUntilReadyAsync(cancellationToken);
-        await HoldsAsync(cluster[0], acknowledged, cancellationToken);
-        await PutAsync(cluster[0], acknowledged, cancellationToken);
+        await HoldsAsync(member, 0, keys);
+        // More than the reserve: rejected writes must not reach the disk.
+        for (var n = 0; n < 50; n++)
+            Assert.Equal(
+                StatusCode.ResourceExhausted,
+                (await Assert.ThrowsAsync<RpcException>(() => PutAsync(member, keys))).StatusCode
+            );
+        await DeleteAndCompactAsync(member, keys - 1);
+        await new Maintenance.MaintenanceClient(member.Channel).DefragmentAsync(new(), cancellationToken: Token);
+        if (inodes)
+            disk.Clear();
+        await UntilAsync(member, async () => !await HasAlarmAsync(member) && disk.HasReserve);
+        await PutAsync(member, keys);
+        await HoldsAsync(member, keys - 1, keys + 1);
     }
 
     [Fact]
-    public async Task Two_members_go_on_when_the_third_has_no_space_left_and_it_catches_up_when_it_has()
+    public async Task A_cluster_that_has_filled_all_its_disks_frees_space_by_deleting_a_third_of_its_keys()
     {
-        var cancellationToken = TestContext.Current.CancellationToken;
+        await using var cluster = LoopbackCluster.Create(Product.Store, 3);
+        using SmallDisk first = SmallDisk.Mount(cluster[0].DataDirectory),
+            second = SmallDisk.Mount(cluster[1].DataDirectory),
+            third = SmallDisk.Mount(cluster[2].DataDirectory);
+        await StartAsync([.. cluster.Members]);
+
+        var acknowledged = 0;
+        while (await TryPutAsync(cluster[0], acknowledged) is not StatusCode.ResourceExhausted and var status)
+        {
+            acknowledged += status == StatusCode.OK ? 1 : 0;
+            Assert.True(acknowledged < WritesMax && cluster.Members.All(each => each.IsRunning), cluster.Logs());
+        }
+        await DeleteAndCompactAsync(cluster[0], acknowledged / 3);
+
+        await UntilAsync(cluster[0], async () => await TryPutAsync(cluster[0], acknowledged) == StatusCode.OK);
+        foreach (var member in cluster.Members)
+            await HoldsAsync(member, acknowledged / 3, acknowledged + 1);
+    }
+
+    [Fact]
+    public async Task Two_members_continue_when_the_third_has_spent_its_reserve_and_it_catches_up_on_a_larger_disk()
+    {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
         var full = cluster[2];
         using var disk = SmallDisk.Mount(full.DataDirectory);
-        foreach (var member in cluster.Members)
-            member.Start();
-        await cluster.WaitUntilReadyAsync(cancellationToken);
+        await StartAsync([.. cluster.Members]);
+        await UntilAsync(full, () => Task.FromResult(disk.HasReserve));
+        disk.Fill(inodes: false);
 
-        var acknowledged = await WriteUntilItEndsAsync(cluster[0], full, cancellationToken);
-        await EndsWithOneLineAsync(full);
-        for (var more = 0; more < 20; more++)
-            await PutAsync(cluster[0], acknowledged++, cancellationToken);
+        var acknowledged = 0;
+        for (var after = 0; after < 5; after += full.IsRunning ? 0 : 1)
+        {
+            // A put fails if the full member was the leader.
+            var status = await TryPutAsync(cluster[0], acknowledged);
+            Assert.True(status != StatusCode.ResourceExhausted && acknowledged < WritesMax, cluster.Logs());
+            acknowledged += status == StatusCode.OK ? 1 : 0;
+        }
+        await ExitsWithOneLineAsync(full);
 
         disk.Grow();
-        full.Start();
-        await full.WaitUntilReadyAsync(cancellationToken);
+        await StartAsync(full);
         foreach (var member in cluster.Members)
-            await HoldsAsync(member, acknowledged, cancellationToken);
+            await HoldsAsync(member, 0, acknowledged);
     }
 
-    /// <summary>Puts through one member until the other has ended; how many were acknowledged, from number 0 on without
-    /// a gap.</summary>
-    static async Task<int> WriteUntilItEndsAsync(
-        MemberProcess through,
-        MemberProcess victim,
-        CancellationToken cancellationToken
-    )
+    static async Task StartAsync(params MemberProcess[] members)
     {
-        for (var n = 0; n < WritesMax; n++)
+        foreach (var member in members)
+            member.Start();
+        foreach (var member in members)
+            await member.WaitUntilReadyAsync(Token);
+    }
+
+    static async Task UntilAsync(MemberProcess member, Func<Task<bool>> condition)
+    {
+        var started = System.Diagnostics.Stopwatch.StartNew();
+        while (!await condition())
         {
-            if (!victim.IsRunning)
-                return n;
-            try
-            {
-                await PutAsync(through, n, cancellationToken);
-            }
-            catch (RpcException) when (through == victim)
-            {
-                await victim.WaitForExitAsync(TimeSpan.FromSeconds(20));
-                return n;
-            }
-            catch (RpcException)
-            {
-                // Its leader has just gone: the same again at the next.
-                n--;
-            }
+            Assert.True(member.IsRunning && started.Elapsed < Timeout, member.LogTail());
+            await Task.Delay(50, Token);
         }
-        throw new InvalidOperationException($"the disk did not become full:\n{victim.LogTail()}");
     }
 
-    static async Task EndsWithOneLineAsync(MemberProcess member)
+    static async Task<bool> HasAlarmAsync(MemberProcess member) =>
+        (await member.StatusAsync(Token)).Alarms.Any(alarm => alarm.Alarm == AlarmType.Nospace);
+
+    static async Task ExitsWithOneLineAsync(MemberProcess member)
     {
-        await member.WaitForExitAsync(TimeSpan.FromSeconds(20));
+        await member.WaitForExitAsync(Timeout);
         Assert.Equal((int)Store.Protocol.ExitCode.DiskFull, member.ExitCode);
-        var words = Assert.Single(member.Log().Split('\n'), line =>
+        var line = Assert.Single(member.Log().Split('\n'), line =>
             line.StartsWith("store: ", StringComparison.Ordinal)
         );
-        Assert.Contains(member.DataDirectory, words, StringComparison.Ordinal);
-        Assert.Contains("No space left on device", words, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains(member.DataDirectory, line, StringComparison.Ordinal);
+        Assert.Contains("No space left on device", line, StringComparison.OrdinalIgnoreCase);
     }
 
-    static async Task PutAsync(MemberProcess member, int number, CancellationToken cancellationToken)
+    static ByteString Key(int number) => ByteString.CopyFromUtf8($"k{number:d4}");
+
+    static async Task PutAsync(MemberProcess member, int number)
     {
         var value = new byte[ValueBytes];
         new Random(number).NextBytes(value);
-        var request = new PutRequest
-        {
-            Key = ByteString.CopyFromUtf8($"k{number}"),
-            Value = ByteString.CopyFrom(value),
-        };
+        var request = new PutRequest { Key = Key(number), Value = ByteString.CopyFrom(value) };
         await new KV.KVClient(member.Channel).PutAsync(
             request,
-            deadline: DateTime.UtcNow.AddSeconds(20),
-            cancellationToken: cancellationToken
+            deadline: DateTime.UtcNow + Timeout,
+            cancellationToken: Token
         );
     }
 
-    static async Task HoldsAsync(MemberProcess member, int acknowledged, CancellationToken cancellationToken)
+    static async Task<StatusCode> TryPutAsync(MemberProcess member, int number)
+    {
+        try
+        {
+            await PutAsync(member, number);
+            return StatusCode.OK;
+        }
+        catch (RpcException e)
+        {
+            return e.StatusCode;
+        }
+    }
+
+    static async Task DeleteAndCompactAsync(MemberProcess member, int end)
+    {
+        var client = new KV.KVClient(member.Channel);
+        var deleted = await client.DeleteRangeAsync(
+            new() { Key = Key(0), RangeEnd = Key(end) },
+            cancellationToken: Token
+        );
+        await client.CompactAsync(new() { Revision = deleted.Header.Revision }, cancellationToken: Token);
+    }
+
+    static async Task HoldsAsync(MemberProcess member, int first, int end)
     {
         var request = new RangeRequest
         {
-            Key = ByteString.CopyFromUtf8("k"),
-            RangeEnd = ByteString.CopyFromUtf8("l"),
+            Key = Key(0),
+            RangeEnd = Key(end),
             KeysOnly = true,
         };
-        var found = (await new KV.KVClient(member.Channel).RangeAsync(request, cancellationToken: cancellationToken))
-            .Kvs.Select(kv => kv.Key.ToStringUtf8())
-            .ToHashSet(StringComparer.Ordinal);
-        Assert.Empty(Enumerable.Range(0, acknowledged).Select(n => $"k{n}").Except(found));
+        var found = await new KV.KVClient(member.Channel).RangeAsync(request, cancellationToken: Token);
+        Assert.Equal(Enumerable.Range(first, end - first).Select(Key), found.Kvs.Select(each => each.Key));
     }
 
     sealed class SmallDisk : IDisposable
     {
-        readonly string folder;
+        readonly string directory;
 
-        SmallDisk(string folder) => this.folder = folder;
+        SmallDisk(string directory) => this.directory = directory;
 
-        public static SmallDisk Mount(string folder)
+        public bool HasReserve => File.Exists(Path.Combine(directory, "member", "reserve", "31"));
+
+        string Filler => Path.Combine(directory, "filler");
+
+        public static SmallDisk Mount(string directory)
         {
-            Directory.CreateDirectory(folder);
-            if (Shell.Run("mount", "-t", "tmpfs", "-o", "size=300m", "none", folder).ExitCode != 0)
+            Directory.CreateDirectory(directory);
+            if (Shell.Run("mount", "-t", "tmpfs", "-o", "size=80m,nr_inodes=300", "none", directory).ExitCode != 0)
                 Assert.Skip("mounting a file system needs root");
-            return new(folder);
+            return new(directory);
         }
 
-        public void Grow() => Shell.Run("mount", "-o", "remount,size=900m", folder).Succeeded();
+        /// <summary>Both commands end with ENOSPC.</summary>
+        public void Fill(bool inodes)
+        {
+            Directory.CreateDirectory(Filler);
+            Shell.Run(
+                "sh",
+                "-c",
+                inodes ? $"cd {Filler} && touch $(seq 300)" : $"head -c 80M /dev/zero > {Filler}/zeros"
+            );
+        }
 
-        public void Dispose() => Shell.Run("umount", "-l", folder);
+        public void Clear() => Directory.Delete(Filler, recursive: true);
+
+        public void Grow() => Shell.Run("mount", "-o", "remount,size=400m", directory).Succeeded();
+
+        public void Dispose() => Shell.Run("umount", "-l", directory);
     }
 }

@@ -184,6 +184,21 @@ tests:
             exp_annotations:
               summary: etcd/shop/orders uses 90% of its quota on orders-1-0.
               description: At 100 % writes are refused with NOSPACE. Compact, delete, or raise the quota.
+  - name: a member whose volume is full
+    interval: 1m
+    input_series:
+      - series: storecluster_disk_space_low{job="etcd/shop/orders",pod="orders-1-0"}
+        values: 0x2 1x5
+      - series: storecluster_disk_space_low{job="etcd/shop/orders",pod="orders-2-0"}
+        values: 0x8
+    alert_rule_test:
+      - alertname: StoreDiskFull
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: etcd/shop/orders, pod: orders-1-0 }
+            exp_annotations:
+              summary: The volume of orders-1-0 of etcd/shop/orders is full.
+              description: The member runs on its disk reserve. Raise spec.storage.size, or delete keys and compact.
   - name: a member without a leader, and one that is gone
     interval: 1m
     input_series:

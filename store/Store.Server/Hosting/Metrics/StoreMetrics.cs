@@ -279,6 +279,14 @@ public static class StoreMetrics
         "etcd_debugging_mvcc_db_compaction_last",
         "The unix time of the last db compaction. Resets to 0 on start."
     );
+    public static readonly Tally DiskSpaceLow = Gauge(
+        "storecluster_disk_space_low",
+        "1 while the member is down to its reserve of disk space or inodes."
+    );
+    public static readonly Tally DiskReserveBytes = Gauge(
+        "storecluster_disk_reserve_bytes",
+        "Disk space that the member currently holds in reserve."
+    );
     public static readonly Tally DefragsRunning = Gauge(
         "etcd_disk_defrag_inflight",
         "Whether or not defrag is active on the member. 1 means active, 0 means not."

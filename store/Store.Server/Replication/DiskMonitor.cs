@@ -1,0 +1,125 @@
+using Microsoft.Extensions.Logging;
+using Store.Raft;
+using Store.State;
+using Store.Storage;
+
+namespace Store.Server;
+
+/// <summary>
+/// Watches the free space of a member's file systems. It keeps the reserves filled, reports a shortage to the cluster,
+/// and returns the space of compacted history to the file system while the shortage lasts.
+/// </summary>
+/// <param name="isEngineBusy">Whether RocksDB is flushing or compacting.</param>
+/// <param name="defragment">Blocks until the engine has released what deleted rows occupy.</param>
+sealed class DiskMonitor(
+    IReadOnlyList<DiskReserve> reserves,
+    ReplicaLoop loop,
+    Func<NodeId, bool> isReachable,
+    Func<bool> isEngineBusy,
+    Action defragment,
+    TimeProvider time,
+    ILogger logger
+)
+{
+    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    bool isLow;
+
+    /// <summary>The compacted revision whose space was last reclaimed during the current shortage.</summary>
+    Revision? reclaimed;
+    Task reclaiming = Task.CompletedTask;
+
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        // A shortage that began before a restart ends only at the upper threshold, too.
+        isLow = loop.View.Cluster.Disks.ContainsKey(loop.Status.Id);
+        try
+        {
+            for (; ; await Task.Delay(Interval, time, stopping))
+            {
+                Measure();
+                if (isLow)
+                    await ReclaimAsync(stopping);
+                if (
+                    loop.HasLeader
+                    && DiskSpaceRule.ReportOf(loop.Status.Id, isLow, loop.View.Cluster, isReachable) is { } report
+                )
+                    await loop.ProposeAsync(new() { DiskSpace = report }, stopping).WaitAsync(stopping);
+            }
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested) { }
+    }
+
+    void Measure()
+    {
+        foreach (var reserve in reserves)
+            reserve.Refill(IsEngineBusy);
+        var headrooms = reserves.Select(reserve => reserve.Measure()).ToList();
+        var wasLow = isLow;
+        isLow = isLow ? !headrooms.TrueForAll(each => each.IsAmple) : headrooms.Exists(each => each.IsLow);
+        var tightest = headrooms.MinBy(each => each.Bytes);
+        StoreMetrics.DiskSpaceLow.Set(isLow ? 1 : 0);
+        StoreMetrics.DiskReserveBytes.Set(reserves.Sum(reserve => reserve.HeldBytes));
+        if (isLow && !wasLow)
+            Log.DiskSpaceLow(logger, tightest.ReserveBytes / 2 - tightest.Bytes, headrooms.Min(each => each.Inodes));
+        if (wasLow && !isLow)
+        {
+            Log.DiskSpaceSufficient(logger);
+            reclaimed = null;
+        }
+    }
+
+    bool IsEngineBusy()
+    {
+        try
+        {
+            return isEngineBusy();
+        }
+        catch (ObjectDisposedException)
+        {
+            // A snapshot is replacing the engine.
+            return true;
+        }
+    }
+
+    async Task ReclaimAsync(CancellationToken stopping)
+    {
+        var compacted = loop.View.Compacted;
+        if (!reclaiming.IsCompleted || reclaimed == compacted)
+            return;
+        await reclaiming;
+        if (await loop.AskAsync(static replica => replica.State.IsCompacting).WaitAsync(stopping))
+            return;
+        reclaimed = compacted;
+        reclaiming = Task.Factory.StartNew(
+            Defragment,
+            stopping,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+    }
+
+    void Defragment()
+    {
+        try
+        {
+            defragment();
+        }
+        catch (Exception e) when (e is StorageException or ObjectDisposedException)
+        {
+            // The engine was replaced, or it has failed in a way that the flusher and the replica report.
+        }
+    }
+}
+
+static partial class Log
+{
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "the disk is almost full or out of inodes; free space, grow the volume, or delete keys and compact"
+    )]
+    public static partial void DiskSpaceLow(ILogger logger, long missingBytes, long freeInodes);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "the disk has enough free space again")]
+    public static partial void DiskSpaceSufficient(ILogger logger);
+}

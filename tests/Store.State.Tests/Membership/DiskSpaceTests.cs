@@ -1,0 +1,87 @@
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.Raft;
+using Xunit;
+
+namespace Store.State.Tests;
+
+public sealed class DiskSpaceTests
+{
+    readonly Machine machine = new();
+
+    public DiskSpaceTests()
+    {
+        for (ulong id = 1; id <= 3; id++)
+            machine.Change(ConfigChangeKind.AddVoter, id);
+        machine.Put("old");
+    }
+
+    [Fact]
+    public void Writes_stop_only_when_a_quorum_depends_on_a_full_disk()
+    {
+        Assert.Equal(DiskLevel.Low, Report(1, isLow: true));
+        Assert.Equal(StoreError.None, machine.Put("a").Error);
+        Assert.Empty(machine.View.Cluster.Alarms);
+
+        Assert.Equal(DiskLevel.Full, Report(2, isLow: true));
+        machine.Reopen();
+        Assert.Null(Report(2, isLow: true));
+        Assert.Equal((StoreError.NoSpace, StoreError.NoSpace), (machine.Put("a").Error, machine.Grant(1).Error));
+        Assert.Equal((StoreError.None, StoreError.None), (machine.Delete("old").Error, machine.Compact(3).Error));
+
+        Assert.Equal(DiskLevel.Sufficient, Report(1, isLow: false));
+        Assert.Equal(DiskLevel.Low, Report(2, isLow: true));
+        Assert.Equal(StoreError.None, machine.Put("a").Error);
+    }
+
+    [Fact]
+    public void An_unreachable_member_does_not_count_toward_the_quorum() =>
+        Assert.Equal(DiskLevel.Full, Report(1, isLow: true, unreachable: 3));
+
+    [Fact]
+    public void Neither_the_quota_nor_a_disarm_lifts_the_alarm_of_a_full_disk()
+    {
+        machine.Run(
+            new()
+            {
+                Put = new() { Key = Machine.Text("a") },
+                QuotaBytes = 1,
+            }
+        );
+        Report(1, isLow: true, unreachable: 3);
+        Assert.True(machine.View.Cluster.IsFull);
+
+        machine.Run(
+            new()
+            {
+                Alarm = new()
+                {
+                    Action = AlarmRequest.Types.AlarmAction.Deactivate,
+                    MemberID = 1,
+                    Alarm = AlarmType.Nospace,
+                },
+            }
+        );
+        Assert.Equal(StoreError.NoSpace, machine.Put("a").Error);
+        Assert.Equal(DiskLevel.Full, Report(1, isLow: true, unreachable: 3));
+        Assert.True(machine.View.Cluster.IsFull);
+    }
+
+    [Fact]
+    public void Removing_the_full_member_lifts_its_alarm()
+    {
+        Report(1, isLow: true, unreachable: 3);
+        machine.Change(ConfigChangeKind.Remove, 1);
+        machine.Reopen();
+
+        Assert.Equal(StoreError.None, machine.Put("a").Error);
+    }
+
+    DiskLevel? Report(ulong member, bool isLow, ulong unreachable = 0)
+    {
+        var report = DiskSpaceRule.ReportOf(new(member), isLow, machine.View.Cluster, id => id.Value != unreachable);
+        if (report is not null)
+            machine.Run(new() { DiskSpace = report });
+        return report?.Level;
+    }
+}
