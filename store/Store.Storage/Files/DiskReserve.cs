@@ -141,7 +141,7 @@ public sealed class DiskReserve
     string PathOf(int piece) => Path.Combine(directory, piece.ToString("d2", CultureInfo.InvariantCulture));
 }
 
-/// <summary>Free space beyond the complete reserve. The two thresholds differ, so that the alarm does not flap.</summary>
+/// <summary>Free space beyond the complete reserve. Two thresholds keep the alarm from flapping.</summary>
 public readonly record struct DiskHeadroom(long Bytes, long Inodes, long ReserveBytes)
 {
     public bool IsLow => Bytes < ReserveBytes / 4 || Inodes < 24;
