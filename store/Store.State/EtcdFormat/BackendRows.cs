@@ -14,6 +14,9 @@ public static class BackendRows
     /// <summary>Leaves room for any number of further writes.</summary>
     internal const long RevisionMax = long.MaxValue / 2;
 
+    /// <summary>The end of the year 9999, in milliseconds since 1970.</summary>
+    const long TimeMsMax = 253_402_300_799_999;
+
     /// <summary>Decodes every row that a restore uses, in constant memory apart from users and roles.</summary>
     /// <param name="read">Returns the pairs of a bucket in order; none if the bucket does not exist.</param>
     public static void Validate(Func<string, IEnumerable<BackendPair>> read)
@@ -138,8 +141,7 @@ public static class BackendRows
             return null;
         return
             revision.Value is > 0 and <= RevisionMax
-            && TimedRevision.TryDecode(revision, pair.Value.Span) is { TimeMs: >= 0 } time
-            && time.TimeMs <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            && TimedRevision.TryDecode(revision, pair.Value.Span) is { TimeMs: >= 0 and <= TimeMsMax } time
             ? time
             : throw Malformed(BackendKeys.Meta, pair.Key.Span);
     }
