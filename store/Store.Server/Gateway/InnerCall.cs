@@ -194,7 +194,7 @@ sealed class InnerCall
         request.Method = HttpMethods.Post;
         request.Protocol = HttpProtocol.Http2;
         request.Scheme = outer.Scheme;
-        request.Host = outer.Host;
+        request.Headers.Host = outer.Headers.Host;
         request.Path = $"/{method.Service.FullName}/{method.Name}";
         foreach (var (name, value) in outer.Headers)
         {

@@ -5,6 +5,7 @@ namespace Store.Storage;
 
 /// <summary>
 /// One file of pieces, each behind its length and its CRC-32C (4 bytes each, little-endian). It is replaced as a whole.
+/// Each CRC is salted with the one before, so that an intact piece in the wrong place or of an older file is rejected.
 /// </summary>
 static class SavedPieces
 {
@@ -39,12 +40,13 @@ static class SavedPieces
     {
         using var file = new FileStream(draft, FileMode.Create, FileAccess.Write, FileShare.Read, Disk.CallBytesMax);
         Span<byte> header = stackalloc byte[HeaderBytes];
-        var unsynced = 0L;
+        var (unsynced, crc) = (0L, 0U);
         var free = Volume.Of(draft).FreeBytes;
         foreach (var piece in pieces)
         {
             BinaryPrimitives.WriteInt32LittleEndian(header, piece.Length);
-            BinaryPrimitives.WriteUInt32LittleEndian(header[4..], Crc32C.Compute(piece.Span));
+            crc = Crc32C.Compute(salt: crc, piece.Span);
+            BinaryPrimitives.WriteUInt32LittleEndian(header[4..], crc);
             file.Write(header);
             file.Write(piece.Span);
             unsynced += HeaderBytes + piece.Length;
@@ -66,7 +68,7 @@ static class SavedPieces
         if (!File.Exists(path))
             yield break;
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, Disk.CallBytesMax);
-        var header = new byte[HeaderBytes];
+        var (header, crc) = (new byte[HeaderBytes], 0U);
         while (file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false) == HeaderBytes)
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(header);
@@ -74,7 +76,8 @@ static class SavedPieces
                 yield break;
             var piece = GC.AllocateUninitializedArray<byte>(length);
             file.ReadExactly(piece);
-            if (Crc32C.Compute(piece) != BinaryPrimitives.ReadUInt32LittleEndian(header.AsSpan(4)))
+            crc = Crc32C.Compute(salt: crc, piece);
+            if (crc != BinaryPrimitives.ReadUInt32LittleEndian(header.AsSpan(4)))
                 yield break;
             yield return piece;
         }

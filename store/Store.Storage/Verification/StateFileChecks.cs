@@ -51,11 +51,13 @@ static class StateFileChecks
     internal static void SavedIndex(Stream content)
     {
         Span<byte> header = stackalloc byte[SavedPieces.HeaderBytes];
-        for (var (offset, size) = (0L, content.Length); offset < size; offset = content.Position)
+        for (var (offset, size, crc) = (0L, content.Length, 0U); offset < size; offset = content.Position)
         {
             content.ReadExactly(header);
             var length = BinaryPrimitives.ReadUInt32LittleEndian(header);
-            if (CrcOf(content, length) != BinaryPrimitives.ReadUInt32LittleEndian(header[4..]))
+            var salted = Crc32C.Add(Crc32C.Start, BitConverter.GetBytes((ulong)crc));
+            crc = Crc32C.Finish(AddCrc(salted, content, length));
+            if (crc != BinaryPrimitives.ReadUInt32LittleEndian(header[4..]))
                 throw new InvalidDataException($"offset {offset}: checksum mismatch");
         }
     }

@@ -8,7 +8,8 @@ namespace Store.Fuzz;
 /// Fuzzes one target. The run continues after a finding and keeps the shortest input for each cause.
 /// <code>
 /// corpus/TARGET/     inputs that added coverage; the next run continues from them
-/// findings/TARGET/   CAUSE.bin, the input, and CAUSE.txt, the exception
+/// findings/TARGET/   CAUSE.bin, the input, and CAUSE.txt, the exception. CAUSE.previous.bin ran just before it,
+///                    and is the real cause if a member logged its stack trace late
 /// running/TARGET     the current input; it remains only if the process crashes or hangs
 /// </code>
 /// </summary>
@@ -20,6 +21,7 @@ sealed class Campaign(FuzzTarget target, Coverage coverage, string directory, Ti
     readonly string corpus = Directory.CreateDirectory(Path.Combine(directory, "corpus", target.Name)).FullName;
     readonly string findings = Directory.CreateDirectory(Path.Combine(directory, "findings", target.Name)).FullName;
     readonly string running = Path.Combine(Directory.CreateDirectory($"{directory}/running").FullName, target.Name);
+    byte[] previous = [];
     long executions;
 
     public int Run()
@@ -55,10 +57,16 @@ sealed class Campaign(FuzzTarget target, Coverage coverage, string directory, Ti
         executions++;
         var finding = target.Run(input);
         coverage.Accumulate();
-        if (finding is null || shortest.GetValueOrDefault(finding.Cause, int.MaxValue) <= input.Length)
-            return;
+        if (finding is not null && input.Length < shortest.GetValueOrDefault(finding.Cause, int.MaxValue))
+            Save(finding, input);
+        previous = input.ToArray();
+    }
+
+    void Save(Finding finding, ReadOnlySpan<byte> input)
+    {
         shortest[finding.Cause] = input.Length;
         File.WriteAllBytes(Path.Combine(findings, finding.Cause + ".bin"), input);
+        File.WriteAllBytes(Path.Combine(findings, finding.Cause + ".previous.bin"), previous);
         File.WriteAllText(Path.Combine(findings, finding.Cause + ".txt"), finding.Details + "\n");
     }
 

@@ -28,6 +28,7 @@ sealed class PortTraffic(bool isPeer) : Parser
             "Accept-Encoding: gzip\r\n",
             "OPTIONS",
             "-bin",
+            ".xn--",
             "%00",
             "/../",
         ];

@@ -13,7 +13,9 @@ sealed class SavedIndexFile : Parser
     {
         var directory = Directory.CreateDirectory(Scratch.PathOf("saved")).FullName;
         SavedPieces.Write(directory, SampleState.Create(new MemoryEngine()).View.Index());
-        yield return File.ReadAllBytes(Path.Combine(directory, SavedPieces.FileName));
+        var file = File.ReadAllBytes(Path.Combine(directory, SavedPieces.FileName));
+        var firstPiece = file[..(SavedPieces.HeaderBytes + BitConverter.ToInt32(file))];
+        return [file, [.. firstPiece, .. file]];
     }
 
     public override void Run(byte[] input)
@@ -23,5 +25,13 @@ sealed class SavedIndexFile : Parser
         _ = Scratch.Write($"saved/{SavedPieces.FileName}", input);
         engine.Save(SavedPieces.Read(Scratch.PathOf("saved")).Select(piece => (ReadOnlyMemory<byte>)piece));
         Require(SampleState.Open(engine).View.HashKv(default) == expected, "a corrupt index is not used");
+        try
+        {
+            StateFileChecks.SavedIndex(new MemoryStream(input));
+        }
+        catch (Exception exception) when (exception is InvalidDataException or EndOfStreamException)
+        {
+            // The scrubber reports it.
+        }
     }
 }

@@ -20,7 +20,11 @@ sealed class WalSegments : Parser
     public override IEnumerable<byte[]> Seeds()
     {
         SnapshotMetadata At(ulong index) => new(new(index), new(index == 0 ? 0UL : 1), MembershipConfig.Of([new(1)]));
-        Entry[] entries = [new(new(1), new(1), EntryKind.Normal, Utf8("a")), new(new(1), new(2), 0, Utf8("b"))];
+        Entry[] entries =
+        [
+            new(new(1), new(1), EntryKind.Normal, Utf8("a")),
+            new(new(1), new(2), EntryKind.Normal, Utf8("b")),
+        ];
         byte[][] payloads =
         [
             Payload(frame => frame.Add(FrameItem.Opening, At(0))),

@@ -30,14 +30,17 @@ sealed class BrowserGuard(HttpOptions options, IEnumerable<Uri> ownUrls)
         var (site, origin) = (http.Request.Headers[Site].ToString(), http.Request.Headers.Origin.ToString());
         if (site.Length == 0 && origin.Length == 0)
             return null;
-        if (IsForeign(site, origin, http.Request.Host) && !IsAllowed(origin))
+        if (IsForeign(site, origin, HostOf(http.Request)) && !IsAllowed(origin))
             return "pages of other sites may not use this store; name them in --cors\n";
-        var host = http.Request.Host.Host;
+        var host = HostOf(http.Request).Host;
         // With TLS the certificate has said who is called.
         if (options.HostsAreGiven || http.Features.Get<ITlsConnectionFeature>() is not null || IsOwn(host))
             return null;
         return $"this store is not known as {host}; if it is, name it in --host-whitelist or --advertise-client-urls\n";
     }
+
+    /// <summary>The Host header as sent. HttpRequest.Host decodes Punycode, and throws if that is malformed.</summary>
+    public static HostString HostOf(HttpRequest request) => new(request.Headers.Host.ToString());
 
     public static bool IsOwnPage(HttpRequest request) => request.Headers[Site] == "same-origin";
 

@@ -53,7 +53,7 @@ sealed class HttpDoor(HttpOptions options, BrowserGuard guard, AccessControl acc
                 http,
                 StatusCodes.Status421MisdirectedRequest,
                 PlainAnswer.Text,
-                $"the host name {http.Request.Host.Host} is none of --host-whitelist\n"
+                $"the host name {BrowserGuard.HostOf(http.Request).Host} is none of --host-whitelist\n"
             );
 
         if (GatewayRoutes.IsGateway(http.Request.Path.Value!))
@@ -81,7 +81,7 @@ sealed class HttpDoor(HttpOptions options, BrowserGuard guard, AccessControl acc
         || http.Features.Get<ITlsConnectionFeature>() is not null
         // No page of a browser comes over a Unix socket.
         || http.Connection.RemoteIpAddress is null
-        || hosts.Contains(http.Request.Host.Host);
+        || hosts.Contains(BrowserGuard.HostOf(http.Request).Host);
 
     /// <summary>In etcd's words. Whoever counts on the name would otherwise be nobody, and not know why.</summary>
     static Task RefuseNamedAsync(HttpContext http)
