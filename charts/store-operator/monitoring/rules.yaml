@@ -154,6 +154,38 @@ groups:
         annotations:
           summary: Member {{ $labels.pod }} of {{ $labels.job }} takes {{ $value | humanizeDuration }} to write to its disk (99th percentile).
           description: Every write waits for that. Give the volumes a disk of their own, or a faster class. Backups and other pods on the node may take its time.
+      - alert: StoreMemberCorrupt
+        expr: storecluster_state_corrupt{job=~"etcd/.*"} == 1 unless storecluster_state_unrepairable{job=~"etcd/.*"} == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.pod }} of {{ $labels.job }} has been rebuilding its corrupt state for 15 minutes.
+          description: A large state takes that long to copy. Otherwise, the logs of this member and of the leader say why the snapshot does not arrive. Check the free space on its volume.
+      - alert: StoreCorruptionUnrepairable
+        expr: storecluster_state_unrepairable{job=~"etcd/.*"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Member {{ $labels.pod }} of {{ $labels.job }} is corrupt, and no healthy member is available to rebuild it from.
+          description: Requests that need the corrupt data fail, and so do full backups. Bring back a healthy member if one is down. Otherwise restore a backup, or run store salvage.
+      - alert: StoreCorruptionDetected
+        expr: increase(storecluster_corruptions_detected_total{job=~"etcd/.*"}[1h]) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.pod }} of {{ $labels.job }} has detected corrupt files within the last hour.
+          description: The member repairs itself, but its disk may be failing. Its log names the file. Check the kernel log of the node, and replace the disk if this recurs.
+      - alert: StoreScrubFails
+        expr: increase(storecluster_scrub_failures_total{job=~"etcd/.*"}[1h]) > 2
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.pod }} of {{ $labels.job }} repeatedly fails to verify or repair its files.
+          description: Corruption may go unnoticed, or prevent the next start. Search its log for "the scrubber could not complete its pass".
       - alert: StoreQuotaLow
         expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~"etcd/.*"} / on (job, pod) etcd_server_quota_backend_bytes{job=~"etcd/.*"} > 0.8
         for: 10m

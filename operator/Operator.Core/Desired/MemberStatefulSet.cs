@@ -208,7 +208,8 @@ public static class MemberStatefulSet
             // The initial delays cover a normal start, for which each failed probe would be a Warning event.
             StartupProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 2, failureThreshold: 150),
             LivenessProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 10, failureThreshold: 6),
-            ReadinessProbe = Probe("/readyz", delaySeconds: 4, periodSeconds: 3, failureThreshold: 3),
+            // If all members are corrupt, each serves what it can read, and the Service must keep its endpoints.
+            ReadinessProbe = Probe("/readyz?degraded=true", delaySeconds: 4, periodSeconds: 3, failureThreshold: 3),
             SecurityContext = Restricted(),
             VolumeMounts =
             [

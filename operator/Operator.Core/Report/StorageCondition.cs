@@ -79,8 +79,9 @@ static class StorageCondition
         if (alarms.All(alarm => diagnosis.Members.Any(member => IsOf(alarm, member))))
         {
             var differing = diagnosis.Members.Where(member => alarms.Any(alarm => IsOf(alarm, member)));
-            return $"the data of {string.Join(" and ", differing.Select(member => member.Name))} differs from the"
-                + " others'. It is made anew from theirs by itself, and nobody is served there meanwhile";
+            return $"the data of {string.Join(" and ", differing.Select(member => member.Name))} is corrupt or differs"
+                + " from the other members'. It is rebuilt from a healthy member automatically. If no member is"
+                + " healthy, restore a backup with a StoreRestore";
         }
 
         // Without a member's id it stops everybody. That is also how a copy of this cluster takes its place.

@@ -52,11 +52,20 @@ sealed class Scrubber(
             Sleep(options.ScrubInterval < FirstPassDelay ? options.ScrubInterval : FirstPassDelay);
             while (true)
             {
+                var scrubbed = engine();
                 Pass(reader);
-                Sleep(options.ScrubInterval);
+                AwaitNextPass(scrubbed);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested) { }
+    }
+
+    /// <summary>A state from a snapshot was verified as it arrived. It is read back from this disk without waiting for
+    /// the interval.</summary>
+    void AwaitNextPass(RocksEngine scrubbed)
+    {
+        for (var left = options.ScrubInterval; left > TimeSpan.Zero && engine() == scrubbed; left -= FirstPassDelay)
+            Sleep(left < FirstPassDelay ? left : FirstPassDelay);
     }
 
     /// <summary>A part that fails does not keep the others from being checked.</summary>

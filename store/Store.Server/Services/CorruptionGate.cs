@@ -7,7 +7,7 @@ namespace Store.Server;
 /// streaming, and from the JSON gateway. A method is rejected unless it is listed.</summary>
 static class CorruptionGate
 {
-    /// <summary>What operators and load balancers need to see the member's condition. None of these reads keys.</summary>
+    /// <summary>What operators and load balancers need to see the member's condition. None reads keys.</summary>
     static readonly FrozenSet<string> Diagnostics = FrozenSet.Create(
         StringComparer.Ordinal,
         "/etcdserverpb.Maintenance/Status",

@@ -24,7 +24,7 @@ public sealed partial class Replica
     const long ReportValidMilliseconds = 2_000;
     const long StateRequestMilliseconds = 2_000;
 
-    /// <summary>A leadership transfer that fails blocks writes, so a leader that still works retries it rarely.</summary>
+    /// <summary>A failing leadership transfer blocks writes, so a leader that still works retries rarely.</summary>
     const long DegradedTransferMilliseconds = 5_000;
 
     /// <summary>A rebuilt member that is still not found to agree is rebuilt again.</summary>
@@ -91,7 +91,7 @@ public sealed partial class Replica
     }
 
     /// <summary>Raises the alarm of members that a content comparison found diverged. <see cref="NodeId.None"/> raises
-    /// the alarm that stops the cluster. The findings are kept until the log has them, whichever member leads.</summary>
+    /// the alarm that stops the cluster. Findings are kept until the log has them, whichever member leads.</summary>
     public void ReportDiverged(IReadOnlyList<NodeId> members)
     {
         findings.UnionWith(members);

@@ -10,7 +10,7 @@ public sealed class ScrubReader(Action<int> pace)
 
     /// <summary>Returns the path and what is wrong with the file, or null if it is intact.</summary>
     /// <param name="verify">Throws <see cref="InvalidDataException"/> for wrong content.</param>
-    /// <exception cref="StorageException">The file could not be checked, for example for lack of permission.</exception>
+    /// <exception cref="StorageException">The file could not be checked, for example if access is denied.</exception>
     internal string? FindCorruption(string path, Action<Stream> verify) => Disk.Try(path, "cannot be verified", () =>
         {
             try

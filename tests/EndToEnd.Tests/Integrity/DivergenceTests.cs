@@ -38,6 +38,7 @@ public sealed class DivergenceTests
 
         const string Away =
             "Unavailable: etcdserver: the state of this member is corrupt and is being rebuilt; use another member";
+        Assert.Contains(seen.Puts, error => error.Contains("is being rebuilt", StringComparison.Ordinal));
         Assert.Contains(Away, seen.Ranges);
         Assert.Equal(Away, seen.EndOfWatch);
         Assert.Contains(seen.Probes, probe =>
@@ -221,11 +222,14 @@ public sealed class DivergenceTests
         public Observer(MemberProcess member) =>
             watching = Task.WhenAll(
                 Task.Run(() => RangeAsync(member)),
+                Task.Run(() => WriteAsync(member)),
                 Task.Run(() => ProbeAsync(member)),
                 Task.Run(() => WatchAsync(member))
             );
 
         public ConcurrentBag<string> Ranges { get; } = [];
+
+        public ConcurrentBag<string> Puts { get; } = [];
 
         public ConcurrentBag<string> Probes { get; } = [];
 
@@ -251,6 +255,23 @@ public sealed class DivergenceTests
                 catch (RpcException e)
                 {
                     Ranges.Add($"{e.StatusCode}: {e.Status.Detail}");
+                }
+            }
+        }
+
+        /// <summary>Plain puts take a faster path than all other writes.</summary>
+        async Task WriteAsync(MemberProcess member)
+        {
+            var kv = new KV.KVClient(member.Channel);
+            while (!stopping.IsCancellationRequested)
+            {
+                try
+                {
+                    await PutAsync(kv, "observed", "v", CancellationToken.None);
+                }
+                catch (RpcException e)
+                {
+                    Puts.Add(e.Status.Detail);
                 }
             }
         }

@@ -199,6 +199,55 @@ tests:
             exp_annotations:
               summary: The volume of orders-1-0 of etcd/shop/orders is full.
               description: The member runs on its disk reserve. Raise spec.storage.size, or delete keys and compact.
+  - name: corruption that heals only warns about the disk, and corruption that cannot heal is critical
+    interval: 1m
+    input_series:
+      - series: storecluster_state_corrupt{job="etcd/shop/orders",pod="orders-1-0"}
+        values: 0 1x5 0x30
+      - series: storecluster_corruptions_detected_total{job="etcd/shop/orders",pod="orders-1-0"}
+        values: 0 1x35
+      - series: storecluster_state_corrupt{job="etcd/shop/orders",pod="orders-2-0"}
+        values: 1x35
+      - series: storecluster_state_unrepairable{job="etcd/shop/orders",pod="orders-2-0"}
+        values: 0x35
+      - series: storecluster_state_corrupt{job="etcd/shop/orders",pod="orders-3-0"}
+        values: 1x35
+      - series: storecluster_state_unrepairable{job="etcd/shop/orders",pod="orders-3-0"}
+        values: 1x35
+      - series: storecluster_scrub_failures_total{job="etcd/shop/orders",pod="orders-2-0"}
+        values: 0+1x35
+      - series: storecluster_scrub_failures_total{job="etcd/shop/orders",pod="orders-3-0"}
+        values: 0 1x35
+    alert_rule_test:
+      - { alertname: StoreMemberCorrupt, eval_time: 10m, exp_alerts: [] }
+      - alertname: StoreMemberCorrupt
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-2-0 }
+            exp_annotations:
+              summary: Member orders-2-0 of etcd/shop/orders has been rebuilding its corrupt state for 15 minutes.
+              description: A large state takes that long to copy. Otherwise, the logs of this member and of the leader say why the snapshot does not arrive. Check the free space on its volume.
+      - alertname: StoreCorruptionUnrepairable
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: etcd/shop/orders, pod: orders-3-0 }
+            exp_annotations:
+              summary: Member orders-3-0 of etcd/shop/orders is corrupt, and no healthy member is available to rebuild it from.
+              description: Requests that need the corrupt data fail, and so do full backups. Bring back a healthy member if one is down. Otherwise restore a backup, or run store salvage.
+      - alertname: StoreCorruptionDetected
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-1-0 }
+            exp_annotations:
+              summary: Member orders-1-0 of etcd/shop/orders has detected corrupt files within the last hour.
+              description: The member repairs itself, but its disk may be failing. Its log names the file. Check the kernel log of the node, and replace the disk if this recurs.
+      - alertname: StoreScrubFails
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-2-0 }
+            exp_annotations:
+              summary: Member orders-2-0 of etcd/shop/orders repeatedly fails to verify or repair its files.
+              description: Corruption may go unnoticed, or prevent the next start. Search its log for "the scrubber could not complete its pass".
   - name: a member without a leader, and one that is gone
     interval: 1m
     input_series:

@@ -45,7 +45,7 @@ public sealed class ConditionTests
     /// <summary>Every member tells of all alarms. Whoever deletes the volume of the wrong one may lose the
     /// data.</summary>
     [Theory]
-    [InlineData(3, "the data of orders-3 differs")]
+    [InlineData(3, "the data of orders-3 is corrupt or differs")]
     [InlineData(0, "all members refuse writes")]
     public void Who_has_other_data_is_named_and_not_who_tells_of_it(ulong member, string words)
     {

@@ -263,7 +263,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz
+              path: /readyz?degraded=true
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -590,7 +590,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz
+              path: /readyz?degraded=true
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4

@@ -209,7 +209,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz
+              path: /readyz?degraded=true
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -481,7 +481,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz
+              path: /readyz?degraded=true
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4

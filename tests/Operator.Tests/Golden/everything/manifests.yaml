@@ -257,7 +257,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz
+              path: /readyz?degraded=true
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -512,7 +512,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz
+              path: /readyz?degraded=true
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4

@@ -209,7 +209,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz
+              path: /readyz?degraded=true
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -419,7 +419,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz
+              path: /readyz?degraded=true
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4

@@ -210,7 +210,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz
+              path: /readyz?degraded=true
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -421,7 +421,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz
+              path: /readyz?degraded=true
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
