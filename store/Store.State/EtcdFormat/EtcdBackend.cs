@@ -33,7 +33,7 @@ public static class EtcdBackend
         [
             new(
                 BackendKeys.Alarm,
-                Sorted(view.View.Cluster.Alarms.Select(alarm => new BackendPair(alarm.ToByteArray(), default)))
+                Sorted(ClusterAlarms(view.View.Cluster).Select(alarm => new BackendPair(alarm.ToByteArray(), default)))
             ),
             new(
                 BackendKeys.Auth,
@@ -77,6 +77,13 @@ public static class EtcdBackend
             ),
             new(BackendKeys.Meta, Meta(view, after)),
         ];
+
+    /// <summary>An alarm for the files of one member says nothing about this data. In etcd it would stop all writes of
+    /// the restored cluster.</summary>
+    static IEnumerable<Protocol.Etcdserverpb.AlarmMember> ClusterAlarms(ClusterView cluster) =>
+        cluster.Alarms.Where(alarm =>
+            alarm.Alarm != Protocol.Etcdserverpb.AlarmType.Corrupt || !cluster.NeedsRebuild(new(alarm.MemberID))
+        );
 
     /// <summary>
     /// The rows that compaction leaves, however far it has physically come here: of those up to the compacted revision
