@@ -152,8 +152,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "1cc5445883108dd9"
-    storecluster.io/checksum: "03a174e0e8e9dd56"
+    storecluster.io/applied: e752fc2dd7eccaba
+    storecluster.io/checksum: "7950a23620e0b213"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -180,7 +180,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "0b9e8e3fbae75649"
+        storecluster.io/render: d1f48260419d025b
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -263,7 +263,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -479,8 +479,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: f1f983071d487133
-    storecluster.io/checksum: "5ed6a8e38a84adae"
+    storecluster.io/applied: "373d69767ad556c0"
+    storecluster.io/checksum: "9a438cfae14a835a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -507,7 +507,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "0b9e8e3fbae75649"
+        storecluster.io/render: d1f48260419d025b
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -590,7 +590,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4

@@ -132,8 +132,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "86b6d9e21f74b41e"
-    storecluster.io/checksum: cbadb8163fe2fc87
+    storecluster.io/applied: "2c9977c8549c077a"
+    storecluster.io/checksum: "5b88e5628a0196e9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -160,7 +160,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: b4cc09fdda8a1ed9
+        storecluster.io/render: "17ac42b804c21ed7"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -257,7 +257,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -387,8 +387,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "9b51326236b420c6"
-    storecluster.io/checksum: "1865797f556a56fe"
+    storecluster.io/applied: "6f0d40af5fd47fee"
+    storecluster.io/checksum: "231fcb09f7633fb1"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -415,7 +415,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: b4cc09fdda8a1ed9
+        storecluster.io/render: "17ac42b804c21ed7"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -512,7 +512,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "604c02efbd467597"
-    storecluster.io/checksum: b5f011baccd13786
+    storecluster.io/applied: "399e704c4a833e45"
+    storecluster.io/checksum: "3ee318c163aaa5b7"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "6e07136ebce47b81"
+        storecluster.io/render: a1fcb2c4c918b60f
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -210,7 +210,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -444,8 +444,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "0f2718bbe63891be"
-    storecluster.io/checksum: "7de20f317bb02ed3"
+    storecluster.io/applied: "9a3f0ea85fdc4b78"
+    storecluster.io/checksum: "907cef0793bbc4f4"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -472,7 +472,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "6e07136ebce47b81"
+        storecluster.io/render: a1fcb2c4c918b60f
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -549,7 +549,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: b0eaa062cd9000f7
-    storecluster.io/checksum: "2517f758db1dfe6a"
+    storecluster.io/applied: "1ca1be793d0ae3cf"
+    storecluster.io/checksum: "23ad5142849c132c"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: aa88395bbd4d8925
+        storecluster.io/render: e61feb3a786651cb
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -208,7 +208,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -314,8 +314,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "6bb243cf624978a3"
-    storecluster.io/checksum: f0bab66762f727cf
+    storecluster.io/applied: c64e5766e2e2418b
+    storecluster.io/checksum: cb66c4a6d98b61ce
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -342,7 +342,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: aa88395bbd4d8925
+        storecluster.io/render: e61feb3a786651cb
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -417,7 +417,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4

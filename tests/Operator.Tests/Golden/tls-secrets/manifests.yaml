@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "7ba3479394b02177"
-    storecluster.io/checksum: c94851fd7bf98b82
+    storecluster.io/applied: fe2294d658865a19
+    storecluster.io/checksum: a771132e3fda8a27
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "07119b0441691d0a"
+        storecluster.io/render: e2e1ae91590c5cb4
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -209,7 +209,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -315,8 +315,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: a3d4c3b9b5784d67
-    storecluster.io/checksum: cb174698cf63309f
+    storecluster.io/applied: "2b7c70c372e43101"
+    storecluster.io/checksum: "38de9892a09927a3"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -343,7 +343,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "07119b0441691d0a"
+        storecluster.io/render: e2e1ae91590c5cb4
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -419,7 +419,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4

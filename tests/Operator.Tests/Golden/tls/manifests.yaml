@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: e6673d7c42ac860e
-    storecluster.io/checksum: fbd927c0d74f7473
+    storecluster.io/applied: "5a1fa7fd83706a5b"
+    storecluster.io/checksum: "2d4d86acfbf70b81"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: acf6b484041b5b6f
+        storecluster.io/render: "89b082d0ff7ecabd"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -210,7 +210,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
@@ -316,8 +316,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "5377adaef1cb0f82"
-    storecluster.io/checksum: "32b37532e41b506b"
+    storecluster.io/applied: "5906223a0f627bdf"
+    storecluster.io/checksum: "21bdff43e33a2a58"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -344,7 +344,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: acf6b484041b5b6f
+        storecluster.io/render: "89b082d0ff7ecabd"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -421,7 +421,7 @@ spec:
           readinessProbe:
             failureThreshold: 3
             httpGet:
-              path: /readyz?degraded=true
+              path: "/readyz?degraded=true"
               port: metrics
               scheme: HTTP
             initialDelaySeconds: 4
