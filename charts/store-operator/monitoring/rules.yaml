@@ -202,6 +202,14 @@ groups:
         annotations:
           summary: The volume of {{ $labels.pod }} of {{ $labels.job }} is full.
           description: The member runs on its disk reserve. Raise spec.storage.size, or delete keys and compact.
+      - alert: StoreMemoryLow
+        expr: storecluster_memory_state_bytes{job=~"etcd/.*"} / on (job, pod) storecluster_memory_state_limit_bytes{job=~"etcd/.*"} > 0.7
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }} uses {{ $value | humanizePercentage }} of the memory for keys on {{ $labels.pod }}."
+          description: At 87.5 % new keys and leases are rejected. Compact, delete, or raise spec.resources.limits.memory.
   - name: store-backup
     # Every agent reports on the whole location, so these are the best over agents. Their job is backup/NAMESPACE/CLUSTER: etcd's mixin counts the ups of its jobs as members.
     # One age wakes people: spec.backup.recoveryPointSeconds where the operator judges, and its default, 300 s, where nobody does. The first of these two alerts is for the one, the second for the other.

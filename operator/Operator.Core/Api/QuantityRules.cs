@@ -60,3 +60,18 @@ public sealed class ResourceRulesAttribute : RulesAttribute
         );
     }
 }
+
+/// <summary>A member refuses to start with a lower memory limit.</summary>
+public sealed class MemberMemoryAttribute : RulesAttribute
+{
+    const string Min = "256Mi";
+
+    public override IEnumerable<CelRule> Rules =>
+        [
+            new(
+                "!has(self.limits) || !('memory' in self.limits)"
+                    + $" || !{QuantityRules.Parse("self.limits['memory']")}.isLessThan(quantity('{Min}'))",
+                $"limits.memory must be at least {Min}, the minimum for a member"
+            ),
+        ];
+}

@@ -81,8 +81,10 @@ public sealed record StoreClusterSpec
     [JsonPropertyName("resources")]
     [Doc(
         "CPU and memory of each member. Defaults apply to a resource that has neither a request nor a limit:"
-            + " requests of cpu 100m and memory 256Mi, and limits of cpu 1 and memory 512Mi."
+            + " requests of cpu 100m and memory 256Mi, and limits of cpu 1 and memory 512Mi. The memory limit must be"
+            + " at least 256Mi."
     )]
+    [MemberMemory]
     public ResourcesSpec? Resources { get; init; }
 
     [JsonPropertyName("server")]

@@ -38,7 +38,8 @@ sealed class Admission(FairLimits limits, TimeProvider time)
 
     /// <summary>For snapshots. A backup agent takes one every few seconds, also while somebody else of its name takes
     /// hours for another.</summary>
-    public static Admission OfSnapshots(TimeProvider time) => new(new(4, 4, 16, 0), time);
+    public static Admission OfSnapshots(int total, TimeProvider time) =>
+        new(new(Math.Min(4, total - 1), Math.Min(4, total - 1), total, 0), time);
 
     /// <summary>For passwords: one at a time for each client beside others.</summary>
     /// <param name="most">What all clients have at a time.</param>

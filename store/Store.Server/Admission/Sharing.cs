@@ -14,7 +14,9 @@ public sealed class Sharing
         Events = Admission.OfMessages(answerBytes, time);
         PastEvents = Admission.OfLongReads(time);
         Json = Admission.OfMessages(answerBytes, time);
-        Snapshots = Admission.OfSnapshots(time);
+        Snapshots = Admission.OfSnapshots(budget.Snapshots, time);
+        SnapshotBufferBytes = budget.SnapshotBuffer;
+        LongReads = new(budget.State);
         Patience = new(options.AnswerTimeout, time);
     }
 
@@ -48,6 +50,11 @@ public sealed class Sharing
     /// <summary>Snapshots that are sent. Each may take hours on a thin line, which other large answers must not wait
     /// for.</summary>
     internal Admission Snapshots { get; }
+
+    /// <inheritdoc cref="MemoryBudget.SnapshotBuffer"/>
+    internal int SnapshotBufferBytes { get; }
+
+    internal LongReads LongReads { get; }
 
     internal Patience Patience { get; }
 

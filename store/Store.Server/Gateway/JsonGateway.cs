@@ -65,7 +65,9 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
 
         await using var call = InnerCall.Start(http, grpc, method);
         await requests.SendAsync(call, request, http.RequestAborted);
-        if (await call.SizeAsync() is > WholeBytesMax and var size)
+        var measured = await call.SizeAsync();
+        using var held = await HoldAsync(http, measured);
+        if (measured is > WholeBytesMax and var size)
         {
             Begin(http);
             // What broke off cannot be told any more, but by the missing end.
@@ -88,6 +90,13 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
         http.Response.Headers["Grpc-Metadata-Content-Type"] = "application/grpc";
         await WriteAsync(http, StatusCodes.Status200OK, json => MessageWriter.Write(json, response));
     }
+
+    /// <summary>Memory for the message, or for its largest row, and for the same as JSON until the client has read
+    /// it.</summary>
+    ValueTask<Admission.Lease> HoldAsync(HttpContext http, long? bytes) =>
+        bytes is > UnaryEndpoint.ShortMessageBytes and var size
+            ? bounds.Sharing.JsonOf(http).EnterAsync(http.RequestAborted, 3 * Math.Min(size, WholeBytesMax * 3 / 2))
+            : default;
 
     async Task StreamAsync(HttpContext http, MethodDescriptor method)
     {

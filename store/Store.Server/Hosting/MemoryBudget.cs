@@ -48,13 +48,13 @@ public sealed record MemoryBudget(long Bytes, bool IsLimit = true)
     public long Headroom => Share(32, 8);
 
     /// <summary>The newest values of keys. Recent events can keep as much alive again.</summary>
-    public long Values => (CacheBasis - 128 * MiB) / 15;
+    public long Values => (CacheBasis - 160 * MiB) * 4 / 59;
 
     /// <summary>The newest events, for watchers.</summary>
     public long Events => CacheBasis / 128;
 
     /// <summary>The Raft log in memory.</summary>
-    public long Log => Math.Min(Share(20, 16), 1024 * MiB);
+    public long Log => Math.Min(Share(16, 16), 1024 * MiB);
 
     /// <summary>The part of <see cref="Log"/> for members that are far behind or receive a snapshot.</summary>
     public long AwaitedLog => Log / 8 * 5;
@@ -74,11 +74,20 @@ public sealed record MemoryBudget(long Bytes, bool IsLimit = true)
     /// <summary>Large responses of one client, unless --read-response-bytes-max is set.</summary>
     public long Answers => Math.Min(Share(4, 64), 128 * MiB);
 
-    /// <summary>Large responses, watch events and JSON messages of all clients.</summary>
-    public long Responses => 5 * Answers;
+    /// <summary>The number of snapshots and backups that clients receive at a time.</summary>
+    public int Snapshots => (int)Math.Clamp(Answers / (8 * MiB), 3, 16);
+
+    /// <summary>A snapshot or backup of up to this size is buffered. For a larger one the state is read twice.</summary>
+    public int SnapshotBuffer => (int)Math.Min(Answers / 4, 16 * MiB);
+
+    /// <summary>Large responses, watch events, JSON messages and snapshots of all clients.</summary>
+    public long Responses => Answers * 11 / 2 + Snapshots * SnapshotBuffer;
 
     /// <summary>Client connections with their socket and TLS buffers.</summary>
     public long Connections => Math.Min(Share(16, 6), 2048 * MiB);
+
+    /// <summary>What is read ahead from one client's socket.</summary>
+    public long SocketBuffer => Math.Clamp(Connections / 1024, 32 << 10, MiB);
 
     /// <summary>Messages to and from other members.</summary>
     public long Peers => Math.Min(Share(6, 32), 256 * MiB);

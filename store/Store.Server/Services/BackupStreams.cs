@@ -36,7 +36,7 @@ public sealed class BackupStreams(
             if (await loop.ReadIndexAsync(client.Ended) is not StoreError.None and var notReady)
                 throw StatusMapping.ToException(notReady);
             using var turn = await sharing.SnapshotsOf(context.GetHttpContext()).EnterAsync(client.Ended);
-            using var view = loop.View.Pin();
+            using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
             client.Authorization.Require();
             var now = time.GetUtcNow();
             var after = new Revision(request.AfterRevision);
@@ -93,9 +93,9 @@ public sealed class BackupStreams(
     /// that may sleep.</summary>
     Task<BoltLayout> MeasureAsync(IReadOnlyList<BackendBucket> buckets, long bytesPerSecond, CancellationToken ended) =>
         bytesPerSecond <= 0
-            ? Task.Run(() => BoltImage.Measure(buckets, ended), ended)
+            ? Task.Run(() => BoltImage.Measure(buckets, ended, sharing.SnapshotBufferBytes), ended)
             : Task.Factory.StartNew(
-                () => BoltImage.Measure(new ReadingPace(bytesPerSecond, time, ended).Hold(buckets), ended),
+                () => BoltImage.Measure(new ReadingPace(bytesPerSecond, time, ended).Hold(buckets), ended, sharing.SnapshotBufferBytes),
                 ended,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default

@@ -8,7 +8,7 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>etcdserverpb.KV: reads from the published view, writes through the log.</summary>
-sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLoop loop, Admission memory)
+sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLoop loop, Sharing sharing)
 {
     /// <summary>A range of at most so many rows does not ask for admission: it is small unless its values are
     /// huge.</summary>
@@ -24,6 +24,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
 
     static readonly TimeSpan CompactionPollInterval = TimeSpan.FromMilliseconds(10);
 
+    readonly Admission memory = sharing.Memory;
     readonly long deletedKeysMax = options.Memory.DeletedKeys;
     readonly Admission searches = Admission.OfSearches(TimeProvider.System);
 
@@ -86,7 +87,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         try
         {
             using var turn = await TakeTurnToSearchAsync(request, caller);
-            view = loop.View.Pin();
+            view = sharing.LongReads.Pin(loop, caller.Http);
             // A response cannot end with an error status in the middle of its message.
             if (loop.Condition != StateCondition.Healthy)
                 await Task.Run(() => RangeRows.ReadThrough(view, request, memory.Budget), caller.Aborted);

@@ -42,11 +42,11 @@ public sealed class SnapshotStreams(
         try
         {
             using var turn = await sharing.SnapshotsOf(context.GetHttpContext()).EnterAsync(client.Ended);
-            using var view = loop.View.Pin();
+            using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
             client.Authorization.Require();
             var buckets = EtcdBackend.Of(view);
             // Reads everything once: not on the connection's turn.
-            using var layout = await Task.Run(() => BoltImage.Measure(buckets, client.Ended), client.Ended);
+            using var layout = await Task.Run(() => BoltImage.Measure(buckets, client.Ended, sharing.SnapshotBufferBytes), client.Ended);
             var header = identity.Header(view.View.Revision, loop.Status);
             var (total, size) = (layout.SizeBytes, SizeText.Of(layout.SizeBytes));
             Log.DatabaseSending(logger, total, size);

@@ -19,14 +19,14 @@ public enum MomentProblem
 
 /// <summary>
 /// What was written, and when, as of one view. Answers are read while they are enumerated: the view must stay pinned,
-/// and no more is held than <see cref="PageBytes"/>.
+/// and no more is held than <paramref name="pageBytes"/>.
 /// </summary>
 /// <param name="nowMs">Milliseconds since 1970.</param>
-public sealed class HistoryReader(PinnedView view, long nowMs)
+/// <param name="pageBytes">Of rows that are read together in the order of their revisions, and returned in the order of
+/// their keys.</param>
+public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = HistoryReader.PageBytesMax)
 {
-    /// <summary>Of rows that are read together, in the order in which they stand, and told in that of their
-    /// keys.</summary>
-    public const int PageBytes = 32 << 20;
+    public const int PageBytesMax = 32 << 20;
 
     const int PageKeys = 256,
         PageKeysMax = 128 << 10;
@@ -75,7 +75,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs)
         {
             var before = Rows(page, static key => key.WasThere ? key.Before : RowId.None);
             var after = Rows(page, static key => key.IsThere ? key.After : RowId.None);
-            size = NextSize(size, Math.Max(BytesOf(before), BytesOf(after)), PageBytes / 2);
+            size = NextSize(size, Math.Max(BytesOf(before), BytesOf(after)), pageBytes / 2);
             for (var i = 0; i < page.Count; i++)
             {
                 if (Of(page[i], before[i], after[i], keysOnly) is { } change)
@@ -102,7 +102,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs)
     }
 
     ReadOnlyMemory<byte>?[] Rows(List<ChangedKey> keys, Func<ChangedKey, RowId> idOf) =>
-        view.RowsOf([.. keys.Select(idOf)], PageBytes / 2);
+        view.RowsOf([.. keys.Select(idOf)], pageBytes / 2);
 
     /// <summary>
     /// How many keys differ, page by page. Only the index is looked at: a key counts as changed that was written again
@@ -128,7 +128,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs)
         for (var size = PageKeys; ; )
         {
             var page = Reader.Page(new(next.Span, rangeEnd.Span), at.Value, size);
-            var rows = view.RowsOf([.. page.Select(found => found.Id)], PageBytes);
+            var rows = view.RowsOf([.. page.Select(found => found.Id)], pageBytes);
             var bytes = BytesOf(rows);
             for (var i = 0; i < page.Count; i++)
             {
@@ -138,7 +138,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs)
             if (page.Count < size || rangeEnd.IsEmpty)
                 yield break;
             next = (byte[])[.. page[^1].Entry.Key, 0];
-            size = NextSize(size, bytes, PageBytes);
+            size = NextSize(size, bytes, pageBytes);
         }
     }
 
@@ -154,10 +154,10 @@ public sealed class HistoryReader(PinnedView view, long nowMs)
     {
         foreach (var some in changes.Chunk(PageKeys))
         {
-            var rows = view.RowsOf([.. some.Select(found => found.Id)], PageBytes / 2);
+            var rows = view.RowsOf([.. some.Select(found => found.Id)], pageBytes / 2);
             var before = view.RowsOf(
                 [.. rows.Select(row => row is { } known ? Row.Superseded(known.Span) : RowId.None)],
-                PageBytes / 2
+                pageBytes / 2
             );
             for (var i = 0; i < some.Length; i++)
                 yield return Of(some[i], rows[i], before[i], keysOnly);

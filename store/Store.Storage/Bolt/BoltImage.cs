@@ -40,9 +40,10 @@ public static class BoltImage
 
     const ulong LastTransaction = 2;
 
-    public static BoltLayout Measure(IReadOnlyList<BackendBucket> buckets, CancellationToken cancellationToken)
+    /// <param name="keptBytesMax">A file of up to this size is kept in memory.</param>
+    public static BoltLayout Measure(IReadOnlyList<BackendBucket> buckets, CancellationToken cancellationToken, int keptBytesMax = KeptBytesMax)
     {
-        var (pages, kept) = (new Pages(), new KeptPages(KeptBytesMax));
+        var (pages, kept) = (new Pages(), new KeptPages(keptBytesMax));
         try
         {
             foreach (var page in pages.Make(buckets, cancellationToken))

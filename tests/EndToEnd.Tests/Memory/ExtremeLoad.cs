@@ -29,6 +29,7 @@ sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision
         ("watch streams", load => load.WatchStreamsAsync()),
         ("ranges", load => load.RangesAsync()),
         ("unread ranges", load => load.UnreadRangesAsync()),
+        ("unread snapshots", load => load.UnreadSnapshotsAsync()),
         ("wide transactions", load => load.WideTransactionsAsync()),
         ("copying transactions", load => load.CopyingTransactionsAsync()),
         ("compactions", load => load.CompactionsAsync()),
@@ -125,6 +126,9 @@ sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision
         var range = OneOf(Ranges());
         return client.RepeatAsync(OneOf(50, 3_000), _ => client.HoldAsync("KV/Range", [range], reads: false));
     }
+
+    Task UnreadSnapshotsAsync() =>
+        client.RepeatAsync(20, _ => client.HoldAsync("Maintenance/Snapshot", [new SnapshotRequest()], reads: false));
 
     RangeRequest[] Ranges() =>
         [

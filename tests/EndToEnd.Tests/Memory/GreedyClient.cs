@@ -111,6 +111,7 @@ sealed class GreedyClient : IDisposable
     {
         foreach (var request in requests)
             await stream.WriteAsync(request);
+        await stream.CompleteAsync();
     }
 
     async Task DrainAsync(IAsyncStreamReader<string> responses)

@@ -15,20 +15,22 @@ public sealed class MemoryLimitTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public Task Compacting_one_revision_at_a_time_takes_constant_memory() => SurviveAsync([], async kv =>
+    public Task Compacting_one_revision_at_a_time_takes_constant_memory() => SurviveAsync([], async (kv, member) =>
         {
-            const int Revisions = 4_000;
+            const int Revisions = 6_000;
             var put = new PutRequest { Key = ByteString.CopyFromUtf8("key") };
             await Parallel.ForAsync(0, Revisions, Concurrently(32), async (_, token) =>
                 await kv.PutAsync(put, cancellationToken: token)
             );
             for (var revision = 2; revision <= Revisions; revision++)
                 await kv.CompactAsync(new() { Revision = revision }, cancellationToken: Token);
+            // A flush makes RocksDB process all range deletions in its memtable.
+            await new Maintenance.MaintenanceClient(member.Channel).DefragmentAsync(new(), cancellationToken: Token);
         });
 
     [Fact]
     public Task Writes_that_a_full_quota_rejects_do_not_pile_up_in_the_log() =>
-        SurviveAsync(["--quota-backend-bytes=500000"], async kv =>
+        SurviveAsync(["--quota-backend-bytes=500000"], async (kv, _) =>
         {
             var put = new PutRequest
             {
@@ -46,7 +48,7 @@ public sealed class MemoryLimitTests
 
     [Fact]
     public Task Keys_beyond_their_share_of_memory_are_rejected_until_others_are_deleted() =>
-        SurviveAsync([], async kv =>
+        SurviveAsync([], async (kv, _) =>
         {
             static PutRequest Put(int n) => new() { Key = ByteString.CopyFromUtf8($"{n}".PadRight(500_000, 'k')) };
             var error = await Assert.ThrowsAsync<RpcException>(async () =>
@@ -77,7 +79,7 @@ public sealed class MemoryLimitTests
     }
 
     /// <summary>Runs the load against a member in 256 MiB, which then has to recover from a crash there.</summary>
-    static async Task SurviveAsync(string[] flags, Func<KV.KVClient, Task> load)
+    static async Task SurviveAsync(string[] flags, Func<KV.KVClient, MemberProcess, Task> load)
     {
         using var cgroup = new MemoryCgroup(256);
         await using var cluster = LoopbackCluster.Create(
@@ -90,7 +92,7 @@ public sealed class MemoryLimitTests
         cgroup.Contain(member);
         member.Start();
         await member.WaitUntilReadyAsync(Token);
-        await load(new(member.Channel));
+        await load(new(member.Channel), member);
         member.Kill();
         member.Start();
         await member.WaitUntilReadyAsync(Token);

@@ -96,7 +96,7 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
     (string Name, Func<ExtremeLoad, Task> Run) NextPattern(Random random)
     {
         var (started, count) = (Interlocked.Increment(ref patternsStarted), ExtremeLoad.Patterns.Count);
-        return ExtremeLoad.Patterns[started <= count ? (seed % count + started * 5) % count : random.Next(count)];
+        return ExtremeLoad.Patterns[started <= count ? (seed % count + started) % count : random.Next(count)];
     }
 
     /// <summary>Updates one key and reads it back, at the two members that are not disturbed.</summary>

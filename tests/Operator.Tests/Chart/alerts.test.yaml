@@ -248,6 +248,21 @@ tests:
             exp_annotations:
               summary: Member orders-2-0 of etcd/shop/orders repeatedly fails to verify or repair its files.
               description: Corruption may go unnoticed, or prevent the next start. Search its log for "the scrubber could not complete its pass".
+  - name: a store whose keys nearly fill their memory
+    interval: 1m
+    input_series:
+      - series: storecluster_memory_state_bytes{job="etcd/shop/orders",pod="orders-1-0"}
+        values: 800x20
+      - series: storecluster_memory_state_limit_bytes{job="etcd/shop/orders",pod="orders-1-0"}
+        values: 1000x20
+    alert_rule_test:
+      - alertname: StoreMemoryLow
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-1-0 }
+            exp_annotations:
+              summary: etcd/shop/orders uses 80% of the memory for keys on orders-1-0.
+              description: At 87.5 % new keys and leases are rejected. Compact, delete, or raise spec.resources.limits.memory.
   - name: a member without a leader, and one that is gone
     interval: 1m
     input_series:

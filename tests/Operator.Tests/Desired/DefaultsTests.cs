@@ -9,7 +9,7 @@ public sealed class DefaultsTests
 {
     [Theory]
     [InlineData("{}", "cpu 100m-1, memory 256Mi-512Mi", "cpu 10m-250m, memory 64Mi-512Mi")]
-    [InlineData("{limits: {memory: 192Mi}}", "cpu 100m-1, memory -192Mi", "cpu 10m-250m, memory 64Mi-192Mi")]
+    [InlineData("{limits: {memory: 384Mi}}", "cpu 100m-1, memory -384Mi", "cpu 10m-250m, memory 64Mi-384Mi")]
     [InlineData("{limits: {cpu: 80m}}", "cpu -80m, memory 256Mi-512Mi", "cpu 8m-20m, memory 64Mi-512Mi")]
     [InlineData("{requests: {cpu: 2, memory: 4Gi}}", "cpu 2-, memory 4Gi-", "cpu 200m-, memory 64Mi-4Gi")]
     [InlineData("{requests: {memory: 128Mi}}", "cpu 100m-1, memory 128Mi-", "cpu 10m-250m, memory 64Mi-512Mi")]

@@ -216,7 +216,7 @@ sealed class ClientServer : IAsyncDisposable
         );
         services.AddSingleton<WatchService>();
         services.AddSingleton(sharing);
-        services.AddSingleton(new KvService(options, member.Identity, member.Loop, sharing.Memory));
+        services.AddSingleton(new KvService(options, member.Identity, member.Loop, sharing));
         services.AddSingleton(new LeaseService(member.Identity, member.Loop, sharing.Memory));
         services.AddSingleton<WaitingLine>();
         services.AddSingleton<ElectionObservers>();

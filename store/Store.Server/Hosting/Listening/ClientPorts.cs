@@ -47,7 +47,7 @@ sealed class ClientPorts : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
-        var sockets = Sockets(logging, options.ReusesPorts);
+        var sockets = Sockets(logging, options.ReusesPorts, options.Memory);
         var logger = logging.CreateLogger("Store.Listener");
         var ports = new ClientPorts(sockets, ConnectionLimit.ForOperations(options.Memory, time, logger), time, logger);
         var clientLimit = ConnectionLimit.ForClients(options.Memory, time, logger);
@@ -122,10 +122,15 @@ sealed class ClientPorts : IAsyncDisposable
     /// each block from the shared array pool, whose caches are per thread: blocks rented on one and given back on
     /// another are allocated anew, 4 of the 10 KiB that a Put once allocated.
     /// </summary>
-    static SocketTransportFactory Sockets(ILoggerFactory logging, bool shared)
+    static SocketTransportFactory Sockets(ILoggerFactory logging, bool shared, MemoryBudget memory)
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "store" });
-        builder.WebHost.UseKestrelCore().UseSockets(options => ListeningSockets.Apply(options, shared));
+        builder.WebHost.UseKestrelCore().UseSockets(options =>
+        {
+            ListeningSockets.Apply(options, shared);
+            options.MaxReadBufferSize = memory.SocketBuffer;
+            options.MaxWriteBufferSize = Math.Min(memory.SocketBuffer, 64 << 10);
+        });
         return new(builder.Build().Services.GetRequiredService<IOptions<SocketTransportOptions>>(), logging);
     }
 

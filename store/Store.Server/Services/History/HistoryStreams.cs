@@ -191,7 +191,9 @@ public sealed partial class HistoryStreams(
     /// <summary>One value at a time is converted to YAML.</summary>
     long YamlBytes(bool isYaml) => isYaml ? YamlValue.MemoryBytes(options.RequestBytesMax) : 0;
 
-    static long PageBytes(ByteString rangeEnd) => rangeEnd.IsEmpty ? 0 : HistoryReader.PageBytes;
+    long PageBytes(ByteString rangeEnd) => rangeEnd.IsEmpty ? 0 : RangePageBytes;
+
+    int RangePageBytes => (int)Math.Min(options.Memory.Answers, HistoryReader.PageBytesMax);
 
     static void RequireOrder(ReadMoment from, ReadMoment to)
     {
@@ -253,7 +255,7 @@ public sealed partial class HistoryStreams(
                 throw StatusMapping.ToException(error);
             using var memory = new HeldMemory(sharing.Memory, ConnectedClient.Of(context.GetHttpContext()).Memory);
             await memory.HoldAsync(4L * options.RequestBytesMax + cost, client.Ended);
-            using var view = loop.View.Pin();
+            using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
             // After the view was taken: who had lost a permission by then reads nothing written since.
             var bearer = await access.RequireAsync(context, required);
             var mayReadCompacted =
@@ -262,7 +264,7 @@ public sealed partial class HistoryStreams(
             var now = time.GetUtcNow().ToUnixTimeMilliseconds();
             await answer(
                 new(
-                    new(view, now),
+                    new(view, now, RangePageBytes),
                     identity.Header(view.View.Revision, loop.Status),
                     view.View,
                     memory,

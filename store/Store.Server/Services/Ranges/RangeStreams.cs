@@ -46,7 +46,7 @@ public sealed class RangeStreams(
                 4L * options.RequestBytesMax + PinnedRange.FoundBytes(request, loop.View.KeyCount),
                 client.Ended
             );
-            using var view = loop.View.Pin();
+            using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
             // Asked of users and roles as they are after the view was taken: who had lost a permission by then reads
             // nothing written since.
             await access.RequireAsync(context, RequiredAccess.Of(request));

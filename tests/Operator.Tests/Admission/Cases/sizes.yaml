@@ -49,6 +49,10 @@
 - spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, resources: {limits: {memory: 512m}}}}
   rejected: 'limits.memory must be between 1Mi'
 
+# A memory limit with which no member starts.
+- spec: {resources: {limits: {memory: 128Mi}}}
+  rejected: 'limits.memory must be at least 256Mi'
+
 # A request above its limit.
 - spec: {resources: {requests: {memory: 2Gi}, limits: {memory: 1Gi}}}
   rejected: 'requests.memory must not exceed limits.memory'

@@ -1,0 +1,37 @@
+using Xunit;
+
+namespace Store.Server.Tests;
+
+public sealed class LongReadsTests
+{
+    const long IndexBytes = 8 << 20;
+
+    readonly LongReads reads = new(bytesMax: 10 << 20);
+    readonly List<int> aborted = [];
+
+    [Fact]
+    public void Reads_of_nearly_the_same_version_share_it()
+    {
+        for (var n = 0; n < 100; n++)
+            Begin(n, changes: 10 * n);
+        Assert.Empty(aborted);
+    }
+
+    [Fact]
+    public void Reads_that_each_keep_a_copy_of_the_index_are_aborted_except_for_the_oldest()
+    {
+        for (var n = 0; n < 5; n++)
+            Begin(n, changes: 100_000 * n);
+        Assert.Equal([1, 2, 3], aborted);
+    }
+
+    [Fact]
+    public void Finished_reads_do_not_count()
+    {
+        for (var n = 0; n < 5; n++)
+            Begin(n, changes: 100_000 * n).Dispose();
+        Assert.Empty(aborted);
+    }
+
+    IDisposable Begin(int number, long changes) => reads.Add(changes, IndexBytes, () => aborted.Add(number));
+}
