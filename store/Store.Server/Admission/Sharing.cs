@@ -10,7 +10,7 @@ public sealed class Sharing
         Requests = Admission.OfRequests(options, budget.Proposals, time);
         Clients = new(budget.Clients);
         Memory = Admission.OfBytes(answerBytes, time);
-        Arrivals = Admission.OfBytes(Math.Min(answerBytes, budget.Answers), time);
+        Arrivals = Admission.OfBytes(Math.Min(answerBytes, budget.Proposals), time);
         Events = Admission.OfMessages(answerBytes, time);
         PastEvents = Admission.OfLongReads(time);
         Json = Admission.OfMessages(answerBytes, time);

@@ -95,7 +95,12 @@ public sealed class BackupStreams(
         bytesPerSecond <= 0
             ? Task.Run(() => BoltImage.Measure(buckets, ended, sharing.SnapshotBufferBytes), ended)
             : Task.Factory.StartNew(
-                () => BoltImage.Measure(new ReadingPace(bytesPerSecond, time, ended).Hold(buckets), ended, sharing.SnapshotBufferBytes),
+                () =>
+                    BoltImage.Measure(
+                        new ReadingPace(bytesPerSecond, time, ended).Hold(buckets),
+                        ended,
+                        sharing.SnapshotBufferBytes
+                    ),
                 ended,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default

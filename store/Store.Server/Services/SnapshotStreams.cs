@@ -46,7 +46,10 @@ public sealed class SnapshotStreams(
             client.Authorization.Require();
             var buckets = EtcdBackend.Of(view);
             // Reads everything once: not on the connection's turn.
-            using var layout = await Task.Run(() => BoltImage.Measure(buckets, client.Ended, sharing.SnapshotBufferBytes), client.Ended);
+            using var layout = await Task.Run(
+                () => BoltImage.Measure(buckets, client.Ended, sharing.SnapshotBufferBytes),
+                client.Ended
+            );
             var header = identity.Header(view.View.Revision, loop.Status);
             var (total, size) = (layout.SizeBytes, SizeText.Of(layout.SizeBytes));
             Log.DatabaseSending(logger, total, size);

@@ -41,7 +41,11 @@ public static class BoltImage
     const ulong LastTransaction = 2;
 
     /// <param name="keptBytesMax">A file of up to this size is kept in memory.</param>
-    public static BoltLayout Measure(IReadOnlyList<BackendBucket> buckets, CancellationToken cancellationToken, int keptBytesMax = KeptBytesMax)
+    public static BoltLayout Measure(
+        IReadOnlyList<BackendBucket> buckets,
+        CancellationToken cancellationToken,
+        int keptBytesMax = KeptBytesMax
+    )
     {
         var (pages, kept) = (new Pages(), new KeptPages(keptBytesMax));
         try

@@ -125,12 +125,14 @@ sealed class ClientPorts : IAsyncDisposable
     static SocketTransportFactory Sockets(ILoggerFactory logging, bool shared, MemoryBudget memory)
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "store" });
-        builder.WebHost.UseKestrelCore().UseSockets(options =>
-        {
-            ListeningSockets.Apply(options, shared);
-            options.MaxReadBufferSize = memory.SocketBuffer;
-            options.MaxWriteBufferSize = Math.Min(memory.SocketBuffer, 64 << 10);
-        });
+        builder
+            .WebHost.UseKestrelCore()
+            .UseSockets(options =>
+            {
+                ListeningSockets.Apply(options, shared);
+                options.MaxReadBufferSize = memory.SocketBuffer;
+                options.MaxWriteBufferSize = Math.Min(memory.SocketBuffer, 64 << 10);
+            });
         return new(builder.Build().Services.GetRequiredService<IOptions<SocketTransportOptions>>(), logging);
     }
 
