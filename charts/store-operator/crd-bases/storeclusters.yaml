@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: f4e56634e1623d64
+    storecluster.io/schema-hash: "7eb697a64378096e"
 spec:
   group: storecluster.io
   names:
@@ -776,7 +776,9 @@ spec:
                       message: limits.ephemeral-storage must be between 1Mi and 1Pi; write it like 1Gi
                     - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || !has(self.limits) || !('ephemeral-storage' in self.limits) || !quantity(string(self.requests['ephemeral-storage'])).isGreaterThan(quantity(string(self.limits['ephemeral-storage'])))"
                       message: requests.ephemeral-storage must not exceed limits.ephemeral-storage; lower the request or raise the limit
-                  description: "CPU and memory of each member. Defaults apply to a resource that has neither a request nor a limit: requests of cpu 100m and memory 256Mi, and limits of cpu 1 and memory 512Mi."
+                    - rule: "!has(self.limits) || !('memory' in self.limits) || !quantity(string(self.limits['memory'])).isLessThan(quantity('256Mi'))"
+                      message: limits.memory must be at least 256Mi, the minimum for a member
+                  description: "CPU and memory of each member. Defaults apply to a resource that has neither a request nor a limit: requests of cpu 100m and memory 256Mi, and limits of cpu 1 and memory 512Mi. The memory limit must be at least 256Mi."
                   nullable: true
                 server:
                   type: object
