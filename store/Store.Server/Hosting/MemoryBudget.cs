@@ -77,7 +77,7 @@ public sealed record MemoryBudget(long Bytes, bool IsLimit = true)
     /// <summary>The number of snapshots and backups that clients receive at a time.</summary>
     public int Snapshots => (int)Math.Clamp(Answers / (8 * MiB), 3, 16);
 
-    /// <summary>A snapshot or backup of up to this size is buffered. For a larger one the state is read twice.</summary>
+    /// <summary>A snapshot or backup of up to this size is buffered. A larger one is read twice.</summary>
     public int SnapshotBuffer => (int)Math.Min(Answers / 4, 16 * MiB);
 
     /// <summary>Large responses, watch events, JSON messages and snapshots of all clients.</summary>
