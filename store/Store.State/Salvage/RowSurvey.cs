@@ -71,7 +71,8 @@ sealed class RowSurvey
         }
         var space = numbers.Space;
         Examine(previous, new(new(numbers.Revision + 1), 0), space.SupersededBytes - superseded);
-        if (gaps.Count == 0 && keys.Values.Sum(key => (long)key.Cost) != space.PutBytes - space.SupersededBytes)
+        var liveBytes = keys.Values.Sum(key => (long)key.Cost);
+        if (gaps.Count == 0 && numbers.Index > 0 && liveBytes != space.PutBytes - space.SupersededBytes)
             gaps.Add(new(Revision.Initial.Value, numbers.Revision, previous, long.MaxValue));
         return keys;
     }

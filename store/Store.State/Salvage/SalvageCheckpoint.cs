@@ -17,6 +17,10 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateNumbers Numbers, ul
     /// <summary>All intact records, for a state that has lost every version of its applied index.</summary>
     public static SalvageCheckpoint Unnumbered(ISalvagedTables tables) => new(tables, StateNumbers.New, ulong.MaxValue);
 
+    /// <summary>All intact rows up to a revision. Without numbers to check, they are treated as compacted.</summary>
+    public static SalvageCheckpoint RowsUpTo(ISalvagedTables tables, long revision) =>
+        new(tables, StateNumbers.New with { Revision = revision, Compacted = revision }, ulong.MaxValue);
+
     /// <summary>Newest first.</summary>
     public static List<SalvageCheckpoint> AllOf(ISalvagedTables tables)
     {
@@ -56,11 +60,16 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateNumbers Numbers, ul
     {
         var ranges = Unreadable(Table.Meta);
         // Every cluster has members. If they are gone, a whole file is missing.
-        var lacksFile = Index > LogIndex.Zero && !Meta().Any(row => row.Key.AsSpan().StartsWith(MetaKeys.Members));
+        var hasData = Index > LogIndex.Zero || (Sequence is not null && Tables.Scan(Table.Revisions).Any());
+        var lacksFile = hasData && !Meta().Any(row => row.Key.AsSpan().StartsWith(MetaKeys.Members));
         bool IsLost(params byte[][] kinds) =>
             lacksFile || kinds.Any(kind => ranges.Exists(range => range.Overlaps(kind, MetaKeys.EndOf(kind))));
-        return (IsLost(MetaKeys.Leases) ? State.LostMetadata.Leases : 0)
-            | (IsLost(MetaKeys.Auth, MetaKeys.Users, MetaKeys.Roles) ? State.LostMetadata.Authentication : 0);
+        return (IsLost(MetaKeys.Leases) ? State.LostMetadata.Leases : State.LostMetadata.None)
+            | (
+                IsLost(MetaKeys.Auth, MetaKeys.Users, MetaKeys.Roles)
+                    ? State.LostMetadata.Authentication
+                    : State.LostMetadata.None
+            );
     }
 
     /// <summary>The engine resets old sequences to zero; the checkpoint's position among the writes is then

@@ -60,17 +60,16 @@ sealed class SalvageReplay(StateMachine state, RowSurvey survey)
     }
 
     static IEnumerable<ByteString> KeysOf(CommandWrites writes, StateView view) =>
-        writes.Ranges.SelectMany(range =>
-            range.End.IsEmpty
-                ? [range.Key]
-                : view.Range(
-                        new()
-                        {
-                            Key = range.Key,
-                            RangeEnd = range.End,
-                            KeysOnly = true,
-                        }
-                    )
-                    .KeyValues.Select(found => ByteString.CopyFrom(KeyValueCodec.Read(found.Span).Key))
-        );
+        writes.Ranges.SelectMany(range => range.End.IsEmpty ? [range.Key] : KeysIn(view, range.Key, range.End));
+
+    internal static IEnumerable<ByteString> KeysIn(StateView view, ByteString key, ByteString end) =>
+        view.Range(
+                new()
+                {
+                    Key = key,
+                    RangeEnd = end,
+                    KeysOnly = true,
+                }
+            )
+            .KeyValues.Select(found => ByteString.CopyFrom(KeyValueCodec.Read(found.Span).Key));
 }

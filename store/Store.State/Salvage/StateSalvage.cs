@@ -134,29 +134,21 @@ public sealed class StateSalvage
     IEnumerable<(RowId Id, byte[] Row)> NewerRows()
     {
         var known = Math.Max(newest.Numbers.Revision, View.Revision.Value);
-        var everything = new SalvageCheckpoint(
-            tables,
-            newest.Numbers with
-            {
-                Revision = long.MaxValue,
-            },
-            ulong.MaxValue
-        );
-        return everything.Rows().Where(row => row.Id.Main.Value > known);
+        return SalvageCheckpoint.RowsUpTo(tables, long.MaxValue).Rows().Where(row => row.Id.Main.Value > known);
     }
 
     void AppendNewerRows()
     {
-        var first = View.Revision.Next;
+        var before = View;
         replay.State = rows.Append(NewerRows());
-        lostRevisions.AddRange(
-            from range in tables.Unreadable
-            where range.Table == Table.Revisions && range.LastRow.Main >= first && range.FirstRow.Main < View.Revision
-            select new LostRevisions(
-                new(Math.Max(range.FirstRow.Main.Value, first.Value)),
-                new(Math.Min(range.LastRow.Main.Value, View.Revision.Value)),
-                AreKeysKnown: false
-            )
+        var all = new RowSurvey(SalvageCheckpoint.RowsUpTo(tables, View.Revision.Value));
+        lostRevisions.AddRange(all.Lost.Where(lost => lost.Last > before.Revision));
+        replay.Unverified.UnionWith(all.Unverified.Concat(all.LostChanges.Keys).Concat(all.Resurrected));
+        // A key without any row was deleted and compacted in the meantime, unless its rows are lost.
+        var stored = all.Checkpoint.Rows().Select(row => ByteString.CopyFrom(Row.Fields(row.Row).Key)).ToHashSet();
+        var everyKey = ByteString.CopyFrom(0);
+        replay.Unverified.UnionWith(
+            SalvageReplay.KeysIn(before, everyKey, everyKey).Where(key => !stored.Contains(key))
         );
     }
 }

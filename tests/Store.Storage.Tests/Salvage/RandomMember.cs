@@ -42,7 +42,8 @@ sealed class RandomMember(Random random)
 
     /// <param name="cutsLog">Whether segments are removed once the state has them.</param>
     /// <param name="savesIndex">Whether the last flush is followed by a saved index.</param>
-    public void Write(string path, bool cutsLog, bool savesIndex)
+    /// <param name="unflushed">Entries that reach only the log, as after kill -9. Null for a random number.</param>
+    public void Write(string path, bool cutsLog, bool savesIndex, int? unflushed = null)
     {
         using var data = DataDirectory.Open(path);
         var storage = data.OpenStorage(Identity, new() { SegmentBytes = 64 << 10, Sync = false }, new());
@@ -66,8 +67,7 @@ sealed class RandomMember(Random random)
             if (cutsLog)
                 log.Cut(state.Applied - (ulong)random.Next((int)Math.Min(state.Applied.Value, 300)));
         }
-        // These reach only the log, as after kill -9.
-        Append(log, random.Next(60));
+        Append(log, unflushed ?? random.Next(60));
     }
 
     List<Entry> Append(WriteAheadLog log, int count)

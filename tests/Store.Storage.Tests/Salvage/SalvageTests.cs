@@ -86,6 +86,23 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
+    public void Keys_are_recovered_and_checked_without_the_log_and_all_metadata()
+    {
+        var member = new RandomMember(new(3));
+        member.Write(Source, cutsLog: true, savesIndex: false, unflushed: 0);
+        Directory.Delete(Path.Combine(Source, "member", "wal"), recursive: true);
+        Files("MANIFEST-*").ForEach(File.Delete);
+        Files("*.sst").FindAll(file => new SstFile(file).Table == Table.Meta).ForEach(File.Delete);
+        Files("*.sst").ForEach(file => Overwrite(file, new FileInfo(file).Length / 2, 8));
+
+        var losses = Salvage(member);
+
+        Assert.Equal(LostMetadata.Leases | LostMetadata.Authentication, losses.Metadata);
+        Assert.Equal(member.Model.View.Revision, Assert.Single(losses.Entries).AfterRevision);
+        Assert.NotEmpty(losses.Revisions);
+    }
+
+    [Fact]
     public void The_saved_index_names_the_keys_of_a_corrupt_block()
     {
         var member = Written(cutsLog: true);
@@ -155,7 +172,11 @@ public sealed class SalvageTests : IDisposable
     {
         var (index, revision, isRevoke) = member.LastChanges.GetValueOrDefault(key);
         return losses.LostKeys.Concat(losses.UnverifiedKeys).Contains(ByteString.CopyFromUtf8(key))
-            || losses.Entries.Any(lost => lost.First <= index && (isRevoke || !(index > lost.Last)))
+            || losses.Entries.Any(lost =>
+                lost.First <= index
+                && (isRevoke || !(index > lost.Last))
+                && !(lost.Last is null && losses.Entries.Count == 1 && revision <= lost.AfterRevision)
+            )
             || (isRevoke && losses.Metadata.HasFlag(LostMetadata.Leases))
             || (
                 !isPresent
