@@ -33,9 +33,9 @@ public sealed class SnapshotStore
     internal static readonly RocksOptions ForALook = new() { MemtableBytes = 1 << 20, BlockCacheBytes = 1 << 20 };
 
     readonly StateFolders folders;
-    readonly DiskReserve reserve;
+    readonly DiskReserve? reserve;
 
-    internal SnapshotStore(StateFolders folders, DiskReserve reserve) =>
+    internal SnapshotStore(StateFolders folders, DiskReserve? reserve = null) =>
         (this.folders, this.reserve) = (folders, reserve);
 
     /// <summary>
