@@ -143,7 +143,7 @@ public sealed partial class Replica
         if (message.Term == raft.CurrentTerm && !raft.Leader.IsNone && raft.Leader != message.From)
             return $"it leads term {message.Term}, which {raft.Leader} leads";
         // A disk that has lost what this member acknowledged in an earlier life shows soon after the start, and the
-        // core ends it. Later nobody can know more of its log than it does.
+        // core begins its recovery. Later, no peer can know more of this log than this member does.
         return
             message is Message.Heartbeat { Commit: var commit }
             && commit > raft.LastIndex

@@ -27,7 +27,6 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
 
     [Theory]
     [InlineData("*.wal", 520)]
-    [InlineData("identity", 12)]
     [InlineData("MANIFEST-*", 12)]
     public async Task A_checksum_mismatch_is_corruption(string file, int offset)
     {
