@@ -70,9 +70,11 @@ sealed class RowSurvey
             previous = id;
         }
         var space = numbers.Space;
-        Examine(previous, new(new(numbers.Revision + 1), 0), space.SupersededBytes - superseded);
+        var hasTotals = numbers.Index > 0;
+        var end = new RowId(new(numbers.Revision + 1), 0);
+        Examine(previous, end, hasTotals ? space.SupersededBytes - superseded : long.MaxValue);
         var liveBytes = keys.Values.Sum(key => (long)key.Cost);
-        if (gaps.Count == 0 && numbers.Index > 0 && liveBytes != space.PutBytes - space.SupersededBytes)
+        if (gaps.Count == 0 && hasTotals && liveBytes != space.PutBytes - space.SupersededBytes)
             gaps.Add(new(Revision.Initial.Value, numbers.Revision, previous, long.MaxValue));
         return keys;
     }

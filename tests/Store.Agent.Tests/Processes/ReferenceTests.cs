@@ -22,6 +22,7 @@ public sealed partial class ReferenceTests
         "debug",
         "inspect",
         "recover",
+        "salvage",
         "migrate",
     ];
 
