@@ -21,7 +21,7 @@ sealed class Scenarios(World world)
     bool abortsTransfer;
     SimTransfer? stalled;
 
-    public bool IsActive => transfersLeader || stopsSender;
+    public bool IsActive => transfersLeader || stopsSender || world.OneWayLinks.IsActive;
 
     /// <summary>Unlike the requests of clients, these may fail.</summary>
     public HashSet<ulong> TransferRequests { get; } = [];

@@ -37,6 +37,9 @@ sealed class SimNetwork(World world)
         }
     }
 
+    /// <summary>Loses all messages in this direction, until the network heals.</summary>
+    public void Cut((NodeId From, NodeId To) link) => cut.Add(link);
+
     /// <summary>Cuts the members in two; or, one way only, lets one side's messages through.</summary>
     public void Partition(IReadOnlyList<NodeId> members, Random random)
     {
@@ -59,7 +62,7 @@ sealed class SimNetwork(World world)
     {
         if (message is Message.HashQuestion && world.Options.Bug == Bug.NeverCompare)
             return;
-        if (world.Scenarios.Drops(message))
+        if (world.Scenarios.Drops(message) || world.OneWayLinks.Drops(message))
             return;
         message = Spoil(message);
         world.Nemesis.Sent(message);

@@ -60,7 +60,10 @@ public enum Fault
 
     /// <summary>Stored rows of a running member fail their checksum.</summary>
     BitRot = 1 << 10,
-    All = BitRot | Transfer | Network | Partition | Crash | Pause | Clock | SlowDisk | Membership | Rot | LogLoss,
+
+    /// <summary>One asymmetric network fault that lasts: see <see cref="OneWayLinks"/>.</summary>
+    OneWay = 1 << 20,
+    All = OneWay | BitRot | Transfer | Network | Partition | Crash | Pause | Clock | SlowDisk | Membership | Rot | LogLoss,
 }
 
 /// <summary>Deliberate mistakes, each in the place where a real one would be made.</summary>
@@ -107,6 +110,9 @@ public enum Bug
 
     /// <summary>A later term does not cancel an incoming snapshot, so the next one waits behind it.</summary>
     SnapshotOutlivesTerm,
+
+    /// <summary>A member that cannot dial a peer sends it nothing but responses.</summary>
+    OnlyResponsesInReverse,
 
     /// <summary>A snapshot says that it stands for more than it holds.</summary>
     SnapshotTooOld,

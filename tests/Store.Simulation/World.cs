@@ -39,6 +39,7 @@ public sealed class World
         Nemesis = new(this);
         SlowReaders = new(this);
         faults = new(this);
+        OneWayLinks = new(this);
         Scenarios = new(this);
         calm = Scenarios.IsActive;
     }
@@ -48,6 +49,8 @@ public sealed class World
     internal int MultiRoundSnapshots { get; set; }
 
     internal Scenarios Scenarios { get; }
+
+    internal OneWayLinks OneWayLinks { get; }
 
     internal bool IsFaultyPeriod => Schedule.Now < Options.FaultyMilliseconds * 1000L;
 
@@ -132,6 +135,7 @@ public sealed class World
         Nemesis.Start();
         faults.Start();
         Scenarios.Start();
+        OneWayLinks.Start();
     }
 
     static Entry Bootstrap(NodeId member, int index)

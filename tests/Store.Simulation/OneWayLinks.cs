@@ -1,0 +1,108 @@
+using Google.Protobuf;
+using Store.Raft;
+
+namespace Store.Simulation;
+
+/// <summary>
+/// One seed in twenty has a single asymmetric network fault that lasts for the whole faulty period. Once the cluster
+/// has settled, every connected member must commit writes, and no member may force an election.
+/// </summary>
+sealed class OneWayLinks(World world)
+{
+    const long SettleMicroseconds = 8_000_000;
+    const long CommitMicrosecondsMax = 1_000_000;
+
+    /// <summary>Members that lose messages, and therefore need not serve.</summary>
+    readonly HashSet<NodeId> impaired = [];
+    readonly HashSet<(NodeId From, NodeId To)> blockedDials = [];
+    int? elections;
+
+    enum Kind
+    {
+        SendsNothing,
+        ReceivesNothing,
+        OneLink,
+        InboundConnectionsBlocked,
+        OutboundConnectionsBlocked,
+    }
+
+    public bool IsActive { get; } = world.Options.Seed % 20 == 18 && world.Options.Faults.HasFlag(Fault.OneWay);
+
+    public void Start()
+    {
+        if (IsActive)
+            world.Schedule.After(world.Random.Next(2) == 0 ? 0 : world.Random.Next(2_000_000, 4_000_000), Strike);
+    }
+
+    /// <summary>A member that cannot dial a peer uses the connection that the peer has dialed, so it loses
+    /// nothing.</summary>
+    public bool Drops(Message message) =>
+        world.Options.Bug == Bug.OnlyResponsesInReverse
+        && world.IsFaultyPeriod
+        && blockedDials.Contains((message.From, message.To))
+        && message
+            is not (
+                Message.AppendAccepted
+                or Message.AppendRejected
+                or Message.HeartbeatReply
+                or Message.PreVoteReply
+                or Message.VoteReply
+            );
+
+    void Strike()
+    {
+        var members = world.UpMembers.ToArray();
+        world.Random.Shuffle(members);
+        var leader = world.Random.Next(2) == 0 ? members.FirstOrDefault(member => member.Replica.IsLeader) : null;
+        var victim = (leader ?? members[0]).Id;
+        var others = members.Select(member => member.Id).Where(id => id != victim).ToList();
+        var kind = (Kind)(world.Options.Seed / 20 % Enum.GetValues<Kind>().Length);
+        var isOutbound =
+            kind is Kind.SendsNothing or Kind.OutboundConnectionsBlocked
+            || (kind == Kind.OneLink && world.Random.Next(2) == 0);
+        foreach (var other in kind == Kind.OneLink ? others[..1] : others)
+        {
+            var link = isOutbound ? (victim, other) : (other, victim);
+            if (kind is Kind.InboundConnectionsBlocked or Kind.OutboundConnectionsBlocked)
+            {
+                blockedDials.Add(link);
+                continue;
+            }
+            world.Network.Cut(link);
+            impaired.UnionWith(kind == Kind.OneLink ? [victim, other] : [victim]);
+        }
+        world.Schedule.After(SettleMicroseconds, () => Probe($"{kind} at {victim}"));
+    }
+
+    void Probe(string fault)
+    {
+        elections ??= world.Leaders.Count;
+        var writes = world.UpMembers.Where(member => !impaired.Contains(member.Id)).Select(Write).ToList();
+        world.Schedule.After(CommitMicrosecondsMax, () =>
+        {
+            if (!world.IsFaultyPeriod)
+                return;
+            if (world.Leaders.Count != elections)
+                throw new SimulationFailureException($"with {fault}, elections do not stop");
+            foreach (var (member, request) in writes)
+            {
+                if (world.Committed.IndexOf(request) is not { } index || member.Replica.Status.Applied < index)
+                    throw new SimulationFailureException($"with {fault}, {member.Id} does not serve a write");
+            }
+            Probe(fault);
+        });
+    }
+
+    (SimMember Member, ulong Request) Write(SimMember member)
+    {
+        var id = world.History.NewRequestId();
+        member.Propose(
+            new()
+            {
+                RequestId = id,
+                Put = new() { Key = ByteString.CopyFromUtf8("probe") },
+            }
+        );
+        return (member, id);
+    }
+}
