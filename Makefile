@@ -62,6 +62,7 @@ soak: export RANGE_MEMORY_MIB ?= 1024
 soak: export MEMORY_SECONDS ?= 1800
 soak: export SALVAGE_SEEDS ?= 3000
 soak: export FUZZ_CASES ?= 2000
+soak: export CONNECTION_BURST ?= 8000
 soak: export TLS_ROTATIONS ?= 30
 soak: export CRASH_STRIDE ?= 1
 soak: export STALE_VIEW_SEEDS ?= 20

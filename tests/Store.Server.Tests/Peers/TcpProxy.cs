@@ -12,6 +12,7 @@ sealed class TcpProxy : IAsyncDisposable
     readonly List<Wire> open = [];
     readonly Task accepting;
     bool cut;
+    bool drops;
 
     public TcpProxy(int port, int target)
     {
@@ -41,6 +42,16 @@ sealed class TcpProxy : IAsyncDisposable
             open[^1].IsSilent = true;
     }
 
+    /// <summary>Discards everything from now on, also on new connections, and closes none.</summary>
+    public void Drop()
+    {
+        lock (gate)
+        {
+            drops = true;
+            open.ForEach(wire => wire.IsSilent = true);
+        }
+    }
+
     public void Mend()
     {
         lock (gate)
@@ -67,6 +78,7 @@ sealed class TcpProxy : IAsyncDisposable
         {
             if (cut)
                 return;
+            wire.IsSilent = drops;
             open.Add(wire);
         }
         try

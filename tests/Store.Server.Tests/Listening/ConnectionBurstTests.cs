@@ -1,0 +1,36 @@
+using System.Globalization;
+using LocalCluster;
+using Xunit;
+
+namespace Store.Server.Tests;
+
+/// <summary>Many TLS connections at once, as from API servers after a restart. CONNECTION_BURST sets how
+/// many.</summary>
+[Trait("Length", "Long")]
+public sealed class ConnectionBurstTests(ITestOutputHelper output)
+{
+    static readonly int Connections = int.Parse(
+        Environment.GetEnvironmentVariable("CONNECTION_BURST") ?? "2000",
+        CultureInfo.InvariantCulture
+    );
+
+    [Fact]
+    public async Task All_connections_of_a_burst_are_served_with_the_smallest_budget()
+    {
+        var cancellationToken = TestContext.Current.CancellationToken;
+        await using var store = await StoreUnderTest.StartAsync(
+            cancellationToken,
+            "--auto-tls",
+            $"--memory-budget={MemoryBudget.LeastBytes}"
+        );
+        var result = await Shell.RunAsync(
+            "h2load",
+            [$"--clients={Connections}", $"--requests={Connections}", store.Url + "/version"],
+            environment: null,
+            TimeSpan.FromMinutes(5),
+            cancellationToken: cancellationToken
+        );
+        output.WriteLine(result.Output);
+        Assert.Contains($" {Connections} succeeded, 0 failed", result.Output, StringComparison.Ordinal);
+    }
+}

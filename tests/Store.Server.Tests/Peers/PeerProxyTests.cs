@@ -1,0 +1,152 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+using Google.Protobuf;
+using LocalCluster;
+using Microsoft.Extensions.Logging.Abstractions;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+using static Store.Server.Tests.NodeCluster;
+
+namespace Store.Server.Tests;
+
+/// <summary>Real HTTP proxies between members.</summary>
+public sealed class PeerProxyTests : IDisposable
+{
+    const string PassUpgrades = """
+        proxy_http_version 1.1;
+        proxy_set_header Upgrade $http_upgrade;
+        proxy_set_header Connection upgrade;
+        """;
+
+    readonly string directory = Directory.CreateTempSubdirectory("proxy-").FullName;
+    Process? proxy;
+
+    [Fact]
+    public async Task A_cluster_bootstraps_behind_a_reverse_proxy()
+    {
+        await using var cluster = await StartBehindNginxAsync(PassUpgrades);
+        foreach (var member in cluster.Members)
+        {
+            await member.WaitUntilReadyAsync(Cancellation, TimeSpan.FromSeconds(40));
+            var put = new PutRequest { Key = ByteString.CopyFrom(1), Value = ByteString.CopyFrom(new byte[1 << 20]) };
+            await new KV.KVClient(member.Channel).PutAsync(put, cancellationToken: Cancellation);
+        }
+    }
+
+    [Fact]
+    public async Task A_proxy_that_does_not_pass_the_upgrade_is_named_in_the_log()
+    {
+        await using var cluster = await StartBehindNginxAsync("");
+        var expected =
+            $"an HTTP server at {cluster[1].PeerUrl} responded with status 426; if it is a proxy, configure it to pass"
+            + " WebSocket upgrades";
+        await UntilAsync(() => cluster[0].Log().Contains(expected, StringComparison.Ordinal), expected);
+    }
+
+    [Fact]
+    public async Task A_peer_is_dialed_through_the_forward_proxy_of_the_environment()
+    {
+        var port = Ports.Take();
+        await StartAsync("tinyproxy", ["-d", "-c"], $"Port {port}\nListen 127.0.0.1\nBasicAuth user secret\n", port);
+        await using var cluster = await NodeCluster.StartAsync(2);
+        var self = cluster[0].Identity;
+        // Loopback addresses are never proxied. This one leads to the same host.
+        var url = cluster.Url(0).Replace("127.0.0.1", "0.0.0.0", StringComparison.Ordinal);
+
+        var (stream, answer) = await DialAsync($"http://user:secret@127.0.0.1:{port}");
+        await using var connection = stream;
+        Assert.Equal(PeerRefusal.Welcome, answer.Refusal);
+        var denied = await Assert.ThrowsAsync<IOException>(() => DialAsync($"127.0.0.1:{port}"));
+        Assert.Contains("it must allow CONNECT", denied.Message, StringComparison.Ordinal);
+
+        Task<DialResult> DialAsync(string variable)
+        {
+            var proxies = ForwardProxies.Read(name => name == "http_proxy" ? variable : null);
+            var tls = new TlsDialing(null, from: null, NullLogger.Instance) { Proxies = proxies };
+            return new PeerDialer(self.ClusterId, cluster[1].Identity.MemberId, [], tls).DialAsync(
+                url,
+                self.MemberId,
+                PeerChannel.Requests,
+                Cancellation
+            );
+        }
+    }
+
+    [Theory]
+    [InlineData("http://10.1.2.3:2380", "", true)]
+    [InlineData("https://10.1.2.3:2380", "", false)]
+    [InlineData("http://127.0.0.2:2380", "", false)]
+    [InlineData("http://localhost:2380", "", false)]
+    [InlineData("http://10.1.2.3:2380", "*", false)]
+    [InlineData("http://10.1.2.3:2380", "a.example, 10.0.0.0/8", false)]
+    [InlineData("http://10.1.2.3:2380", "10.1.2.3", false)]
+    [InlineData("http://10.1.2.3:2380", "10.1.2.3:2379,10.2.0.0/16", true)]
+    [InlineData("http://[2001:db8::1]:2380", "2001:db8::/32", false)]
+    [InlineData("http://m1.peers.svc:2380", "svc", false)]
+    [InlineData("http://m1.peers.svc:2380", "*.PEERS.svc:2380", false)]
+    [InlineData("http://peers.svc:2380", ".peers.svc,eers.svc", true)]
+    public void NO_PROXY_has_the_meaning_that_it_has_in_etcd(string url, string noProxy, bool isProxied)
+    {
+        var proxies = ForwardProxies.Read(name =>
+            name switch
+            {
+                "HTTP_PROXY" => "proxy.example:3128",
+                "NO_PROXY" => noProxy,
+                _ => null,
+            }
+        );
+        Assert.Equal(isProxied, proxies.For(new(url)) is not null);
+    }
+
+    async Task<LoopbackCluster> StartBehindNginxAsync(string settings)
+    {
+        var cluster = LoopbackCluster.Create(Product.Store, 2);
+        var behind = cluster.Members.ToDictionary(member => member, _ => $"http://127.0.0.1:{Ports.Take()}");
+        var servers = behind.Select(each =>
+            $"server {{ listen 127.0.0.1:{each.Key.PeerPort}; location / {{ proxy_pass {each.Value}; {settings} }} }}"
+        );
+        string[] temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
+        var configuration = $$"""
+            daemon off; master_process off; pid {{directory}}/pid; events {}
+            http {
+              access_log off;
+              {{string.Concat(temporary.Select(kind => $"{kind}_temp_path {directory};"))}}
+              {{string.Concat(servers)}}
+            }
+            """;
+        var program = File.Exists("/usr/sbin/nginx") ? "/usr/sbin/nginx" : "nginx";
+        await StartAsync(program, ["-e", $"{directory}/log", "-c"], configuration, cluster[0].PeerPort);
+        foreach (var (member, url) in behind)
+            member.Start($"--listen-peer-urls={url}");
+        return cluster;
+    }
+
+    async Task StartAsync(string program, string[] arguments, string configuration, int port)
+    {
+        var file = Path.Combine(directory, "configuration");
+        await File.WriteAllTextAsync(file, configuration, Cancellation);
+        proxy = Shell.Start(new(program, [.. arguments, file]) { RedirectStandardOutput = true });
+        await UntilAsync(() => Listens(port), $"{program} listens");
+    }
+
+    static bool Listens(int port)
+    {
+        try
+        {
+            using var client = new TcpClient("127.0.0.1", port);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
+    public void Dispose()
+    {
+        proxy?.Kill();
+        proxy?.WaitForExit();
+        proxy?.Dispose();
+        Directory.Delete(directory, recursive: true);
+    }
+}
