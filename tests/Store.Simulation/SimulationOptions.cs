@@ -63,7 +63,19 @@ public enum Fault
 
     /// <summary>One asymmetric network fault that lasts: see <see cref="OneWayLinks"/>.</summary>
     OneWay = 1 << 20,
-    All = OneWay | BitRot | Transfer | Network | Partition | Crash | Pause | Clock | SlowDisk | Membership | Rot | LogLoss,
+    All =
+        OneWay
+        | BitRot
+        | Transfer
+        | Network
+        | Partition
+        | Crash
+        | Pause
+        | Clock
+        | SlowDisk
+        | Membership
+        | Rot
+        | LogLoss,
 }
 
 /// <summary>Deliberate mistakes, each in the place where a real one would be made.</summary>

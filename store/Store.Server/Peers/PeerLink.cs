@@ -11,8 +11,6 @@ namespace Store.Server;
 /// <remarks>Without a connection messages are dropped: Raft repairs losses, and old messages only do harm.</remarks>
 sealed class PeerLink : IAsyncDisposable
 {
-    const int OutboxBytesMax = 96 << 20;
-
     /// <summary>For a peer that has only introduced itself, which any caller can do.</summary>
     const int UnnamedOutboxBytesMax = 4 << 20;
 
@@ -70,7 +68,7 @@ sealed class PeerLink : IAsyncDisposable
     public void Add(Message message) =>
         (route ?? (IsResponse(message) ? responseRoute : null))?.Add(
             message,
-            IsNamed ? OutboxBytesMax : UnnamedOutboxBytesMax
+            IsNamed ? network.OutboxBytesMax : UnnamedOutboxBytesMax
         );
 
     public void Flush() => (route ?? responseRoute)?.Flush();

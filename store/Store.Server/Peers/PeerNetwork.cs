@@ -50,6 +50,9 @@ sealed class PeerNetwork : IAsyncDisposable
     /// <remarks>Empty where the log is right.</remarks>
     public string Namespace { get; init; } = "";
 
+    /// <summary>What may be queued for one peer. Beyond it the connection is closed.</summary>
+    public long OutboxBytesMax { get; init; } = MemoryBudget.Default.PeerOutbox;
+
     internal PeerDialer Dialer { get; }
 
     internal PeerDialBacks DialBacks { get; }

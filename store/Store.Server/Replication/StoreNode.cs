@@ -62,6 +62,7 @@ public sealed class StoreNode : IAsyncDisposable
         network = new(storage.ClusterId, storage.Self, options.InitialAdvertisePeerUrls, tls.Dialing, time, logger)
         {
             Namespace = options.PeerNamespace,
+            OutboxBytesMax = options.Memory.PeerOutbox,
             Lies = new(time, logger) { TxnOperationsMax = options.TxnOperationsMax },
         };
         var replicaOptions = NodeOptions.Replica(options, storage.Self);
