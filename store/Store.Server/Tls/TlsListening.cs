@@ -17,7 +17,8 @@ namespace Store.Server;
 /// <param name="side">"client" or "peer", for the log.</param>
 sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
 {
-    /// <summary>Whoever has not shaken hands by then is cut off (GHSA-6vch-q96h-7gc3).</summary>
+    /// <summary>A slower handshake is cut off (GHSA-6vch-q96h-7gc3), later in a burst
+    /// (<see cref="ReadDeadline"/>).</summary>
     public static readonly TimeSpan HandshakeTimeMax = TimeSpan.FromSeconds(5);
 
     readonly LineRate rejections = new(TimeProvider.System);
@@ -32,7 +33,7 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
             new TlsHandshakeCallbackOptions
             {
                 OnConnection = context => ValueTask.FromResult(OptionsFor(context)),
-                HandshakeTimeout = HandshakeTimeMax,
+                HandshakeTimeout = ReadDeadline.Longest,
             }
         );
         listen.Use(next => connection => AdmitAsync(connection, next));
@@ -74,6 +75,7 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
     async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var handshake = connection.Features.Get<Handshake>()!;
+        handshake.Deadline?.Dispose();
         connection.Features.GetRequiredFeature<ConnectionSlot>().EndTurn();
         handshake.Refusal = await AddressRefusalAsync(connection);
         if (handshake.Refusal is not null)
@@ -114,6 +116,12 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
         if (await HasClientHelloAsync(connection, handshake) && await slot.AdmitAsync(ConnectionLimit.TlsBytes))
         {
             started = Stopwatch.GetTimestamp();
+            using var deadline = handshake.Deadline = new(
+                slot,
+                HandshakeTimeMax,
+                connection.Abort,
+                TimeProvider.System
+            );
             await StartHandshake(connection, slot, next);
         }
         if (handshake.Done)
@@ -141,7 +149,7 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
             side,
             address,
             (long)took.TotalMilliseconds,
-            handshake.Late || took >= HandshakeTimeMax
+            handshake.Deadline is { HasPassed: true }
                 ? "it took too long"
                 : "the other side went away, does not trust the certificate, or offered no TLS, version or"
                     + " cipher suite that is allowed here",
@@ -165,20 +173,14 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
 
     static async Task<bool> HasClientHelloAsync(ConnectionContext connection, Handshake handshake)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
-        limit.CancelAfter(HandshakeTimeMax);
+        using var deadline = handshake.Deadline = FirstBytes.Deadline(connection, HandshakeTimeMax);
         try
         {
-            return await FirstBytes.ClientHelloAsync(connection.Transport.Input, limit.Token);
+            return await FirstBytes.ClientHelloAsync(connection.Transport.Input, CancellationToken.None);
         }
-        catch (OperationCanceledException)
+        catch (Exception exception) when (exception is OperationCanceledException or IOException)
         {
-            handshake.Late = !connection.ConnectionClosed.IsCancellationRequested;
-            return false;
-        }
-        catch (IOException)
-        {
-            // Reset.
+            // Evicted or reset.
             return false;
         }
     }
@@ -188,8 +190,8 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
     {
         public bool Done { get; set; }
 
-        /// <summary>It was cut off before it began.</summary>
-        public bool Late { get; set; }
+        /// <summary>Of the ClientHello, and then of the rest of the handshake.</summary>
+        public ReadDeadline? Deadline { get; set; }
 
         public string? Refusal { get; set; }
 

@@ -15,13 +15,13 @@ public sealed class ConnectionBurstTests(ITestOutputHelper output)
     );
 
     [Fact]
-    public async Task All_connections_of_a_burst_are_served_with_the_smallest_budget()
+    public async Task All_connections_of_a_burst_are_served_by_a_member_that_cannot_hold_them_all()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var store = await StoreUnderTest.StartAsync(
             cancellationToken,
             "--auto-tls",
-            $"--memory-budget={MemoryBudget.LeastBytes}"
+            $"--memory-budget={Math.Max(MemoryBudget.LeastBytes, Connections * (256L << 10))}"
         );
         var result = await Shell.RunAsync(
             "h2load",

@@ -123,6 +123,20 @@ public sealed class ConnectionLimitTests
         Assert.Equal(hello.Length, read.Buffer.Length);
     }
 
+    [Fact]
+    public void A_client_gets_more_time_during_a_burst_but_not_without_end()
+    {
+        var (limit, least) = (Limit(), TimeSpan.FromSeconds(5));
+        using var alone = new ReadDeadline(new Connection(Limit(), "10.0.0.1").Slot, least, () => { }, time);
+        using var first = new ReadDeadline(new Connection(limit, "10.0.0.1").Slot, least, () => { }, time);
+        for (var i = 0; i < 20_000; i++)
+            _ = new Connection(limit, "10.0.0.1");
+        time.Advance(ReadDeadline.Longest / 2);
+        Assert.Equal((true, false), (alone.HasPassed, first.HasPassed));
+        time.Advance(ReadDeadline.Longest / 2);
+        Assert.True(first.HasPassed);
+    }
+
     ConnectionLimit Limit() =>
         new(4 * Room * ConnectionLimit.PendingBytes, descriptorsMax: 100, time, NullLogger.Instance)
         {

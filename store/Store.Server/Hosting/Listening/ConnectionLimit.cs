@@ -50,6 +50,7 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
     readonly LinkedList<ConnectionSlot> sweep = [];
     readonly LinePause warnings = new(time, TimeSpan.FromSeconds(30));
     long openBytes;
+    long accepted;
     TimeSpan paused;
     int turns;
     bool isRetrying;
@@ -62,6 +63,9 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
 
     /// <summary>How long <see cref="PauseWhileFullAsync"/> waits in total while no connection is opened.</summary>
     public TimeSpan PauseMax { get; init; }
+
+    /// <summary>The number of connections that have entered so far.</summary>
+    public long Accepted => Volatile.Read(ref accepted);
 
     /// <summary>For the client ports.</summary>
     public static ConnectionLimit ForClients(MemoryBudget memory, TimeProvider time, ILogger logger) =>
@@ -100,6 +104,7 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
         connection.Features.Set(slot);
         lock (gate)
         {
+            slot.ClosedBefore = accepted++ - pending.Count - open.Count;
             var isFull = !HasRoomForPending;
             slot.Pending = pending.Add(slot);
             if (isFull)

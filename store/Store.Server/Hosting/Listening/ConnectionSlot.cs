@@ -13,8 +13,13 @@ sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext connection)
 
     public ConnectionUse Use { get; } = new();
 
+    /// <summary>The connections that existed when this one was accepted, and all that were accepted since.</summary>
+    public long OtherConnections => limit.Accepted - ClosedBefore - 1;
+
     // The limit changes the following under its lock.
     internal TaskCompletionSource<bool> Admitted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    internal long ClosedBefore { get; set; }
 
     internal int Bytes { get; set; }
 

@@ -27,15 +27,24 @@ static class FirstBytes
             }
         );
 
+    /// <summary>Starts a deadline that cancels the reads from the connection's current transport.</summary>
+    public static ReadDeadline Deadline(ConnectionContext connection, TimeSpan least) =>
+        new(
+            connection.Features.GetRequiredFeature<ConnectionSlot>(),
+            least,
+            connection.Transport.Input.CancelPendingRead,
+            TimeProvider.System
+        );
+
     /// <summary>False if nothing arrives within <see cref="SharedPort.RecognitionTimeMax"/>.</summary>
     public static async Task<bool> AnyAsync(ConnectionContext connection)
     {
-        using var limit = new CancellationTokenSource(SharedPort.RecognitionTimeMax);
+        using var deadline = Deadline(connection, SharedPort.RecognitionTimeMax);
         try
         {
-            var read = await connection.Transport.Input.ReadAsync(limit.Token);
+            var read = await connection.Transport.Input.ReadAsync(CancellationToken.None);
             connection.Transport.Input.AdvanceTo(read.Buffer.Start);
-            return !read.Buffer.IsEmpty;
+            return !read.IsCanceled && !read.Buffer.IsEmpty;
         }
         catch (Exception exception) when (exception is OperationCanceledException or IOException)
         {
@@ -43,7 +52,7 @@ static class FirstBytes
         }
     }
 
-    /// <summary>Waits for the whole first TLS record. False if the connection ends first.</summary>
+    /// <summary>Waits for the whole first TLS record. False if the connection or the deadline ends first.</summary>
     public static async Task<bool> ClientHelloAsync(PipeReader input, CancellationToken cancellationToken)
     {
         long seen = 0;
@@ -60,7 +69,7 @@ static class FirstBytes
 
             seen = buffer.Length;
             input.AdvanceTo(buffer.Start, buffer.End);
-            if (read.IsCompleted)
+            if (read.IsCompleted || read.IsCanceled)
                 return false;
         }
     }
