@@ -64,7 +64,8 @@ public sealed class InspectTests
             Token
         );
         Assert.Equal(11, code);
-        Assert.Contains(error["store: ".Length..].Trim(), told, StringComparison.Ordinal);
+        // The member adds its advice after the cause.
+        Assert.Contains(error["store: ".Length..].Split(';')[0], told, StringComparison.Ordinal);
     }
 
     [Fact]
