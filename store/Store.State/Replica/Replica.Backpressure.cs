@@ -29,7 +29,8 @@ public sealed partial class Replica
             return append.Term == raft.CurrentTerm && retention.IsBacklogOverfull;
         if (message is not Message.Propose propose || !IsLeader)
             return false;
-        if (WithoutGrowth(propose) is var admitted && admitted == (object)propose && deferred.Count == 0 && !IsLogFull)
+        var admitted = WithoutGrowth(propose);
+        if (admitted.Entries.Count == propose.Entries.Count && deferred.Count == 0 && !IsLogFull)
             return false;
         // Each member bounds its pending proposals, so more arrive only after the oldest have timed out.
         if (admitted.Entries.Count > 0 && DeferredBytes < 2 * options.PendingBytesMax)
