@@ -159,7 +159,7 @@ sealed class SimMember(World world, NodeId id)
             for (var i = world.TicksAtOnce(); i > 0 && IsUp; i--)
                 Do(() =>
                 {
-                    Replica.ClockMs = 1 + world.Schedule.Now / 1000;
+                    Replica.Clock = world.WallClocks.Read(id);
                     Replica.Tick();
                     foreach (var other in Replica.Status.Followers)
                         if (other.Away && takingSnapshots.ContainsKey(other.Id))

@@ -63,6 +63,9 @@ public enum Fault
 
     /// <summary>One asymmetric network fault that lasts: see <see cref="OneWayLinks"/>.</summary>
     OneWay = 1 << 20,
+
+    /// <summary>Wall clocks jump ahead or back by an hour or a year, and return.</summary>
+    WallClock = 1 << 22,
     All =
         OneWay
         | BitRot
@@ -75,7 +78,8 @@ public enum Fault
         | SlowDisk
         | Membership
         | Rot
-        | LogLoss,
+        | LogLoss
+        | WallClock,
 }
 
 /// <summary>Deliberate mistakes, each in the place where a real one would be made.</summary>
@@ -98,6 +102,9 @@ public enum Bug
     /// <summary>The applied index is not in the same write as what was applied: entries are applied twice after a
     /// crash.</summary>
     ApplyTwice,
+
+    /// <summary>Elapsed time is measured with the wall clock, so that a jump is taken for an idle period.</summary>
+    ElapsedByWallClock,
 
     /// <summary>A crash loses part of a batch.</summary>
     TornBatch,

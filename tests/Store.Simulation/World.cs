@@ -38,6 +38,7 @@ public sealed class World
         Network = new(this);
         Nemesis = new(this);
         SlowReaders = new(this);
+        WallClocks = new(this);
         faults = new(this);
         OneWayLinks = new(this);
         Scenarios = new(this);
@@ -65,6 +66,8 @@ public sealed class World
     internal Nemesis Nemesis { get; }
 
     internal SlowReaders SlowReaders { get; }
+
+    internal WallClocks WallClocks { get; }
 
     internal LeaderCheck Leaders { get; } = new();
 
@@ -228,6 +231,7 @@ public sealed class World
     {
         Nemesis.Stop();
         faults.Stop();
+        WallClocks.Stop();
         calm = true;
         Network.Heal();
         foreach (var client in clients)
@@ -306,6 +310,7 @@ public sealed class World
     void Check()
     {
         History.Check(Committed);
+        WallClocks.Check(UpMembers.First(member => Committed.Model.IsMember(member.Id)));
         foreach (var watcher in watchers)
             watcher.Check(Committed.Model);
         StateCheck.Same(

@@ -6,9 +6,6 @@ namespace Store.Agent;
 /// <param name="Unusable">Manifests that could not be used, and why; their backups are not among the others.</param>
 public sealed record CatalogueContent(IReadOnlyList<Manifest> Backups, IReadOnlyList<BackupException> Unusable)
 {
-    /// <summary>Of the unusable ones those whose time is still to come.</summary>
-    public IReadOnlyList<Manifest> Ahead { get; init; } = [];
-
     public const int ToldMost = 10,
         ToldLengthMost = 400;
 
@@ -29,14 +26,8 @@ public sealed record CatalogueContent(IReadOnlyList<Manifest> Backups, IReadOnly
 /// change a manifest, so each is read once, and again where the list says that somebody has. Safe to use from several
 /// places at once.
 /// </summary>
-/// <param name="time">Backups of a time still to come are not used until then. They are somebody's who can write
-/// there, or of a clock that was ahead: nothing newer would be taken, and what is older would be removed. Null for who
-/// restores, perhaps on a machine whose clock is wrong.</param>
-public sealed class BackupCatalogue(IBackupTarget target, BackupKey? key, TimeProvider? time = null)
+public sealed class BackupCatalogue(IBackupTarget target, BackupKey? key)
 {
-    /// <summary>So far clocks may differ.</summary>
-    static readonly TimeSpan AheadMost = TimeSpan.FromMinutes(5);
-
     const int LooksMost = 5;
 
     /// <summary>With what the list told of each when it was read. Of those that were written here it has no time until
@@ -169,16 +160,12 @@ public sealed class BackupCatalogue(IBackupTarget target, BackupKey? key, TimePr
     /// <param name="lost">What was listed again after it was not there.</param>
     CatalogueContent Judged(string prefix, List<BackupException> unusable, List<string> lost)
     {
-        var latest = time?.GetUtcNow() + AheadMost ?? DateTimeOffset.MaxValue;
-        List<Manifest> backups = [],
-            ahead = [];
+        List<Manifest> backups = [];
         foreach (
             var (name, (manifest, _)) in known.Where(each => each.Key.StartsWith(prefix, StringComparison.Ordinal))
         )
             if (incomplete.TryGetValue(name, out var lacks))
                 unusable.Add(lacks);
-            else if (manifest.Time > latest)
-                ahead.Add(manifest);
             else
                 backups.Add(manifest);
         unusable.AddRange(
@@ -191,14 +178,7 @@ public sealed class BackupCatalogue(IBackupTarget target, BackupKey? key, TimePr
                     ManifestName = name,
                 })
         );
-        unusable.AddRange(
-            ahead.Select(manifest => new BackupException(
-                BackupFailure.Damaged,
-                $"{BackupName.Of(manifest)}: it is of {manifest.Time:u}, which is still to come: a clock was"
-                    + " ahead. Until then its backup is not used, and backups go on from the one before it"
-            ))
-        );
-        return new(backups, unusable) { Ahead = ahead };
+        return new(backups, unusable);
     }
 
     /// <summary>Whether a delta was made later that has what a listed one had. That one was removed then, and some
@@ -300,11 +280,7 @@ public sealed class BackupCatalogue(IBackupTarget target, BackupKey? key, TimePr
     /// Removes what belongs to no backup: what a crash left behind. It is given time, since another member's backup may
     /// be under way. The other way round, a backup that has lost a part counts as one no longer.
     /// </summary>
-    internal async Task<int> CollectGarbageAsync(
-        string folder,
-        DateTimeOffset before,
-        CancellationToken cancellationToken
-    )
+    internal async Task<int> CollectGarbageAsync(string folder, OrphanGrace grace, CancellationToken cancellationToken)
     {
         refused.Clear();
         // Before the list is made: parts are there before their manifest, so those of these must be in it. One whose
@@ -322,7 +298,7 @@ public sealed class BackupCatalogue(IBackupTarget target, BackupKey? key, TimePr
             else
                 incomplete.TryRemove(name, out _);
         }
-        var orphans = Orphans(objects, before);
+        var orphans = grace.Expired(Orphans(objects));
         foreach (var name in orphans)
             await DeleteAsync(name, cancellationToken);
         return orphans.Count;
@@ -347,8 +323,8 @@ public sealed class BackupCatalogue(IBackupTarget target, BackupKey? key, TimePr
     }
 
     /// <summary>A list is not of one moment, but a manifest that is missed in it was published after it began, and its
-    /// parts are younger than any grace.</summary>
-    internal static IReadOnlyList<string> Orphans(IReadOnlyList<StoredObject> objects, DateTimeOffset before)
+    /// parts are within their grace period.</summary>
+    internal static IReadOnlyList<string> Orphans(IReadOnlyList<StoredObject> objects)
     {
         var listed = objects
             .Where(stored => BackupName.IsManifest(stored.Name))
@@ -358,8 +334,7 @@ public sealed class BackupCatalogue(IBackupTarget target, BackupKey? key, TimePr
         [
             .. objects
                 .Where(stored =>
-                    stored.Modified < before
-                    && !BackupName.IsManifest(stored.Name)
+                    !BackupName.IsManifest(stored.Name)
                     && !BackupName.IsDrill(stored.Name)
                     && !listed.Contains(BackupName.IdOf(stored.Name))
                 )

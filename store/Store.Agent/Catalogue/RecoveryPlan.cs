@@ -1,4 +1,5 @@
 using System.Globalization;
+using Store.State;
 
 namespace Store.Agent;
 
@@ -50,13 +51,7 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
                 why = "there is no full backup";
                 return null;
             case RecoveryTarget.Time(var at):
-                if (AtTime(backups, at) is not { } then)
-                    why = $"no backup is from {Text(at)} or before{Instead(backups)}";
-                else if (GapAt(backups, at, then.Moment) is { } gap)
-                    why = gap;
-                else
-                    return then;
-                return null;
+                return AtTime(backups, at, out why);
             case RecoveryTarget.Revision(var revision):
                 if (To(backups, revision) is { } plan)
                     return plan;
@@ -108,22 +103,50 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
             .Select(end => ToIn(history, end.To))
             .FirstOrDefault(plan => plan is not null);
 
-    static RecoveryPlan? AtTime(IReadOnlyCollection<Manifest> backups, DateTimeOffset at) =>
-        Histories(backups)
-            .SelectMany(history =>
-                history.SelectMany(backup => backup.Points).Select(point => (Point: point, History: history))
-            )
-            .Where(moment => moment.Point.Time <= at)
-            .OrderByDescending(moment => (moment.Point.Time, moment.Point.Revision))
-            .Select(moment =>
-                ToIn(moment.History, moment.Point.Revision) is { } plan
-                    ? plan with
+    static RecoveryPlan? AtTime(IReadOnlyCollection<Manifest> backups, DateTimeOffset at, out string why)
+    {
+        var histories = backups
+            .GroupBy(backup => backup.History)
+            .Where(history => history.Any(backup => backup.IsFull))
+            .ToDictionary(history => history.Key, history => history.ToList());
+        var points = BackupTimeline.Points(histories.Values.SelectMany(history => history));
+        // The clock of the machine that restores may be wrong too. It only serves to rule out future times.
+        var now = TimeProvider.System.GetUtcNow();
+        var found = BackupTimeline
+            .Of(points, now)
+            .Resolve(at.ToUnixTimeMilliseconds(), isAge: false, static (index, _) => index + 1);
+        (string History, long Revision) StateAt(long position) =>
+            position == 0
+                ? ("", 0)
+                : (points[(int)position - 1].Backup.History, points[(int)position - 1].Point.Revision);
+        if (found.SelectMany(range => new[] { StateAt(range.First), StateAt(range.Last) }).Distinct().Count() > 1)
+        {
+            var revisions = found.Select(range => new PositionRange(
+                StateAt(range.First).Revision,
+                StateAt(range.Last).Revision
+            ));
+            why =
+                AmbiguousTime.Explain(Text(at), [.. revisions.Distinct()])
+                + ". Request one of them by revision instead: --to-revision, or spec.revision of a StoreRestore";
+            return null;
+        }
+        var plan = points
+            .Take((int)found[0].Last)
+            .Reverse()
+            .Select(each =>
+                ToIn(histories[each.Backup.History], each.Point.Revision) is { } chain
+                    ? chain with
                     {
-                        Moment = moment.Point.Time,
+                        Moment = each.Point.Time,
                     }
                     : null
             )
-            .FirstOrDefault(plan => plan is not null);
+            .FirstOrDefault(reachable => reachable is not null);
+        why = plan is null
+            ? $"no backup is from {Text(at)} or before{Instead(backups)}"
+            : GapAt(BackupTimeline.Corrected(backups, at > now ? at : now), at, plan.Moment) ?? "";
+        return why.Length == 0 ? plan : null;
+    }
 
     /// <summary>What to say where a moment was asked for that is not kept; null where it is. Nobody is to get the
     /// evening before without having asked for it.</summary>
@@ -132,7 +155,7 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
     {
         var kept = KeptMoments.Of(backups);
         return
-            at - found >= KeptMoments.GapMin
+            (at - found).Duration() >= KeptMoments.GapMin
             && !kept.Any(part => part.From <= at && at <= part.Until)
             && kept.LastOrDefault(part => part.Until < at) is { } before
             && kept.FirstOrDefault(part => part.From > at) is { } after
@@ -146,10 +169,7 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
 
     /// <summary>The one that was gone on with last is the first.</summary>
     static IEnumerable<IReadOnlyCollection<Manifest>> Histories(IReadOnlyCollection<Manifest> backups) =>
-        backups
-            .GroupBy(backup => backup.History)
-            .OrderByDescending(history => history.Max(backup => backup.Time))
-            .Select(history => history.ToList());
+        BackupTimeline.Histories(backups).Reverse();
 
     /// <summary>From the newest full one before it, or else from a later one, which holds all that compaction had
     /// left.</summary>

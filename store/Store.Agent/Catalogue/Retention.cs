@@ -21,7 +21,18 @@ public sealed record RetentionPolicy(int EveryMomentDays, int Hourly, int Daily,
 /// </remarks>
 public static class Retention
 {
-    public static IReadOnlyList<Manifest> Expired(IReadOnlyCollection<Manifest> backups, RetentionPolicy policy)
+    /// <param name="fullInterval">Of the schedule: a gap of this length is no sign of a wrong clock.</param>
+    public static IReadOnlyList<Manifest> Expired(
+        IReadOnlyCollection<Manifest> backups,
+        RetentionPolicy policy,
+        TimeSpan fullInterval = default
+    )
+    {
+        var originals = RetentionClock.Redate(backups, fullInterval);
+        return [.. ExpiredByTime(originals.Keys, policy).Select(backup => originals[backup])];
+    }
+
+    static IReadOnlyList<Manifest> ExpiredByTime(IReadOnlyCollection<Manifest> backups, RetentionPolicy policy)
     {
         var fulls = backups
             .Where(backup => backup.IsFull)
@@ -46,8 +57,7 @@ public static class Retention
         return [.. backups.Where(backup => backup.IsFull ? !kept.Contains(backup) : IsBefore(backup, first))];
     }
 
-    /// <summary>By a clock that was ahead, a full backup is later than the deltas that go on from it. Without these all
-    /// that follow are worth nothing.</summary>
+    /// <summary>An incremental backup that leads beyond the first full backup is needed by all that follow.</summary>
     static bool IsBefore(Manifest delta, Manifest first) =>
         delta.Time <= first.Time && (delta.History != first.History || delta.To <= first.To);
 

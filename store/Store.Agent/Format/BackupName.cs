@@ -32,6 +32,18 @@ static partial class BackupName
     /// <summary>The time in an id, as text that sorts; empty for no id.</summary>
     public static string SecondOf(string id) => id.Split('-')[0];
 
+    /// <summary>When the backup was started, by the agent's clock; null for an id without a valid time.</summary>
+    public static DateTimeOffset? TimeOf(string id) =>
+        DateTimeOffset.TryParseExact(
+            SecondOf(id),
+            IdTime,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeUniversal,
+            out var time
+        )
+            ? time
+            : null;
+
     public static string Number(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
     /// <param name="incarnation">Null for a cluster of members that know none.</param>

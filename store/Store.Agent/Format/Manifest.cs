@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 
 namespace Store.Agent;
 
@@ -13,7 +14,16 @@ public enum BackupKind
 
 /// <summary>A revision, and a time by which it was the newest: everything acknowledged before the time of taking is in
 /// it.</summary>
-public readonly record struct RecoveryPoint(long Revision, DateTimeOffset Time);
+public readonly record struct RecoveryPoint(long Revision, DateTimeOffset Time)
+{
+    /// <summary>See <see cref="State.TimedRevision.Epoch"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public uint Epoch { get; init; }
+
+    /// <summary>See <see cref="State.TimedRevision.OffsetMs"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long OffsetMs { get; init; }
+}
 
 /// <param name="PlainBytes">Of the content in it.</param>
 /// <param name="StoredBytes">Of the object.</param>
@@ -69,6 +79,10 @@ public sealed record Manifest
     /// </summary>
     public required string History { get; init; }
 
+    /// <summary>Orders full backups, and so histories, without a clock: one more than the highest at the location when
+    /// it was started. An incremental backup has that of the one before it.</summary>
+    public long Sequence { get; init; }
+
     /// <summary>The rows begin after this revision; 0 for a full one.</summary>
     public required long From { get; init; }
 
@@ -88,7 +102,7 @@ public sealed record Manifest
     /// <summary>As etcd's HashKV tells it at <see cref="To"/>; null when it was not asked for.</summary>
     public uint? KvHash { get; init; }
 
-    /// <summary>Rising; the last is its own moment. More than one where deltas were merged.</summary>
+    /// <summary>In the order of revisions; the last is its own. More than one where deltas were merged.</summary>
     public required ImmutableArray<RecoveryPoint> Points { get; init; }
 
     /// <summary>How often it was merged: 0 as taken.</summary>

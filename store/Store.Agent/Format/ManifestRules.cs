@@ -19,7 +19,8 @@ static class ManifestRules
         && (manifest.Incarnation is null || IsNumber(manifest.Incarnation))
         && manifest is { History: not null, MemberId: not null, Version: not null, Points.IsDefaultOrEmpty: false }
         && (manifest.KeyId is null || IsNumber(manifest.KeyId))
-        && manifest is { From: >= 0, To: >= 0 and < long.MaxValue, Parts.IsDefault: false }
+        && manifest
+            is { From: >= 0, To: >= 0 and < long.MaxValue, Sequence: >= 0 and < long.MaxValue, Parts.IsDefault: false }
         && manifest.Points.All(IsPoint)
         && manifest.Parts.All(IsPart)
         // Of a backup that would be larger than all disks no sum can be made.
@@ -35,7 +36,8 @@ static class ManifestRules
         );
 
     /// <summary>Times are added to, and rounded up: they must not be the calendar's last.</summary>
-    static bool IsPoint(RecoveryPoint point) => point.Time.UtcDateTime.Year is >= 1970 and < 9000;
+    static bool IsPoint(RecoveryPoint point) =>
+        point.Time.UtcDateTime.Year is >= 1970 and < 9000 && point.OffsetMs is > -(1L << 48) and < 1L << 48;
 
     static bool IsPart(Part? part) =>
         part

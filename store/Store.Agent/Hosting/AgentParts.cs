@@ -17,14 +17,14 @@ sealed class AgentParts : IDisposable
         key = keyFile is null ? null : BackupKey.ReadForWriting(keyFile);
         target = options.Location.Open();
         Member = new(options.Member);
-        Catalogue = new(target, key, time);
+        Catalogue = new(target, key);
         Reader = new(target, key);
         Scratch = new(options.ScratchFolder, options.ScratchBytesMost);
         var writer = new BackupWriter(target, Catalogue, key, Scratch);
         Taker = new(Member, writer, Scratch, options.FullRateLimit, time);
         Merge = new(Catalogue, Reader, writer, Scratch, version);
         // It sees what anybody sees who restores: a catalogue of its own.
-        Drill = new(new(target, key, time), Reader, Scratch, time);
+        Drill = new(new(target, key), Reader, Scratch, time);
         DrillRecord = new(target, key);
     }
 

@@ -108,7 +108,7 @@ sealed class AgentState
             : member.HasLeader && !NextBackup.HasMoved(member, end) ? now
             : end.Time < now ? end.Time
             : now;
-        var kept = KeptMoments.Of(content.Backups);
+        var kept = KeptMoments.Of(BackupTimeline.Corrected(content.Backups, now));
         lock (gate)
         {
             status = status with

@@ -29,7 +29,7 @@ public static class BackupChoice
             );
         }
         var own = clusters[0].ToList();
-        var plan = RecoveryPlan.Find(target is RecoveryTarget.Latest ? WithoutAhead(own) : own, target, out var why)
+        var plan = RecoveryPlan.Find(own, target, out var why)
             ?? throw new BackupException(BackupFailure.NotRecoverable, why + Damage(content));
         if (cluster is null && DamagedElsewhere(content, plan) is { } other)
             throw new BackupException(
@@ -52,29 +52,6 @@ public static class BackupChoice
             : plan;
     }
 
-    /// <summary>
-    /// By a clock that was ahead, the last backup of a history is later than all of the one that came after it, and
-    /// would be taken for the latest. The log of a cluster only grows, whatever clocks say.
-    /// </summary>
-    static List<Manifest> WithoutAhead(List<Manifest> backups)
-    {
-        var now = TimeProvider.System.GetUtcNow();
-        var begun = backups
-            .Where(backup => backup.IsFull)
-            .GroupBy(full => full.History)
-            .Select(history => history.MinBy(full => (full.To, full.AppliedIndex))!)
-            .ToList();
-        return
-        [
-            .. backups.Where(backup =>
-                backup.Time <= now
-                || !begun.Any(next =>
-                    next.Time < backup.Time && next.To >= backup.To && next.AppliedIndex > backup.AppliedIndex
-                )
-            ),
-        ];
-    }
-
     /// <summary>Where newer backups are damaged, or need another key than the given one, people would else get a state
     /// that is weeks old, and take it for the latest.</summary>
     /// <returns>Why a backup of what was written since cannot be used; null for none.</returns>
@@ -92,7 +69,11 @@ public static class BackupChoice
             && BackupName.RevisionsOf(name) is var revisions
             && (revisions.To > last || (revisions.To == last && IsQuiet(revisions)))
             && BackupName.IdOf(name) is { } id
-            && string.CompareOrdinal(BackupName.SecondOf(id), revisions.To > last ? from : quietFrom) >= 0
+            && (
+                string.CompareOrdinal(BackupName.SecondOf(id), revisions.To > last ? from : quietFrom) >= 0
+                // It continues the plan, so it is newer even if a clock that was behind has named it.
+                || (target is RecoveryTarget.Latest && revisions.From == last && revisions.To > last)
+            )
             && string.CompareOrdinal(BackupName.SecondOf(id), until) <= 0
         );
     }
@@ -140,7 +121,12 @@ public static class BackupChoice
             .Where(backup =>
                 begun.Contains(backup.History)
                 && backup.Points.Any(point =>
-                    point.Revision > plan.Until && point.Time > plan.Moment && point.Time <= until
+                    point.Revision > plan.Until
+                    && point.Time <= until
+                    && (
+                        point.Time > plan.Moment
+                        || (target is RecoveryTarget.Latest && backup.History == plan.Chain[0].History)
+                    )
                 )
             )
             .MinBy(backup => backup.From);

@@ -30,6 +30,11 @@ sealed class BackupLoop(AgentOptions options, AgentParts parts, AgentState state
     volatile Manifest? begun;
     TimeSpan nextFull;
     int fullFailures;
+    long lastSequence;
+
+    /// <summary>The schedule compares the member's clock with the agent's. This keeps the interval if they
+    /// differ.</summary>
+    TimeSpan nextDelta;
     CatalogueContent? known;
     string folder = "";
     TimeSpan nextList;
@@ -103,8 +108,8 @@ sealed class BackupLoop(AgentOptions options, AgentParts parts, AgentState state
         var content = await ListAsync(member, now, stopping);
         state.Looked(member, content, now);
         var next = Decide(content, member, now);
-        // Where a clock was ahead from the first backup on, the next one belongs to the same history all the same.
-        var newest = (RecoveryPlan.Newest(content.Backups) ?? RecoveryPlan.Newest(content.Ahead))?.Chain[^1];
+        var newest = RecoveryPlan.Newest(content.Backups)?.Chain[^1];
+        lastSequence = content.Backups.Max(backup => (long?)backup.Sequence) ?? 0;
         waiting =
             next is NextBackup.Nothing ? null
             : waiting is { } since && since.Newest == newest?.Id ? since
@@ -196,9 +201,10 @@ sealed class BackupLoop(AgentOptions options, AgentParts parts, AgentState state
     {
         if (next is NextBackup.Full(var why))
             full = FullAsync(why, newest, stopping);
-        if (next is not NextBackup.Delta(var after))
+        if (next is not NextBackup.Delta(var after) || Running < nextDelta)
             return false;
         var started = Running;
+        nextDelta = started + options.Schedule.DeltaInterval;
         var taking = parts.Taker.DeltaAsync(after, withHash: false, stopping);
         // It may never end with what nobody else wants.
         if (await Task.WhenAny(taking, Task.Delay(PromptMax, time, stopping)) != taking)
@@ -219,7 +225,7 @@ sealed class BackupLoop(AgentOptions options, AgentParts parts, AgentState state
     {
         AgentLog.TakingFull(logger, why);
         var started = Running;
-        var full = await parts.Taker.FullAsync(newest, draft => begun = draft, stopping);
+        var full = await parts.Taker.FullAsync(newest, lastSequence + 1, draft => begun = draft, stopping);
         state.Took(full, Running - started);
         AgentLog.TookFull(
             logger,

@@ -30,9 +30,15 @@ public sealed class BackupTaker(
 
     /// <param name="newest">What the backups end with; the new one belongs to the same history if it goes on from
     /// there.</param>
+    /// <param name="sequence">See <see cref="Manifest.Sequence"/>.</param>
     /// <param name="begun">Is told what it will be as soon as that is known, long before it is there: deltas can go on
     /// from it.</param>
-    public async Task<Manifest> FullAsync(Manifest? newest, Action<Manifest> begun, CancellationToken cancellationToken)
+    public async Task<Manifest> FullAsync(
+        Manifest? newest,
+        long sequence,
+        Action<Manifest> begun,
+        CancellationToken cancellationToken
+    )
     {
         using var copy = await member.CopyAsync(
             newest?.To ?? 0,
@@ -41,7 +47,7 @@ public sealed class BackupTaker(
             fullRateLimit,
             cancellationToken
         ) ?? throw new BackupException(BackupFailure.Member, "the member refused a whole copy");
-        var draft = Draft(copy.Head);
+        var draft = Draft(copy.Head) with { Sequence = sequence };
         if (newest is not null && GoesOn(copy.Head, newest))
             draft = draft with { History = newest.History };
         begun(draft);
@@ -55,7 +61,13 @@ public sealed class BackupTaker(
         using var copy = await member.CopyAsync(after.To, whole: false, withHash, DeltaRate, cancellationToken);
         if (copy is null || !GoesOn(copy.Head, after))
             return null;
-        var draft = Draft(copy.Head) with { Kind = BackupKind.Delta, From = after.To, History = after.History };
+        var draft = Draft(copy.Head) with
+        {
+            Kind = BackupKind.Delta,
+            From = after.To,
+            History = after.History,
+            Sequence = after.Sequence,
+        };
         return await StoreAsync(copy, draft, Math.Max(DeltaRate, WaysASecond * draft.PlainBytes), cancellationToken);
     }
 
@@ -107,7 +119,14 @@ public sealed class BackupTaker(
             AppliedIndex = head.AppliedIndex,
             Mark = head.Mark,
             KvHash = head.HasKvHash ? head.KvHash : null,
-            Points = [new(head.Revision, DateTimeOffset.FromUnixTimeMilliseconds(head.TimeMs))],
+            Points =
+            [
+                new(head.Revision, DateTimeOffset.FromUnixTimeMilliseconds(head.TimeMs))
+                {
+                    Epoch = head.ClockEpoch,
+                    OffsetMs = head.ClockOffsetMs,
+                },
+            ],
             PlainBytes = head.SizeBytes,
             Parts = [],
             Version = head.Version,

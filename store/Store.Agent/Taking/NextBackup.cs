@@ -79,19 +79,9 @@ public abstract record NextBackup
     {
         if (EndOf(backups, begun) is not { } end)
             return isFullUnderWay ? new Nothing() : new Full("there is none");
-        // While the newest one's time is still to come, another would not be the newest, and be taken again and again.
-        if (
-            !isFullUnderWay
-            && wanted is not null
-            && NewestFull(backups) is { } newest
-            && newest.Time <= now
-            && !wanted.IsMetBy(newest)
-        )
+        if (!isFullUnderWay && wanted is not null && NewestFull(backups) is { } newest && !wanted.IsMetBy(newest))
             return new Full("it was asked for");
-        if (
-            !isFullUnderWay
-            && now - backups.Where(backup => backup.IsFull).Max(backup => backup.Time) >= schedule.FullInterval
-        )
+        if (!isFullUnderWay && !backups.Any(backup => backup.IsFull && IsRecent(backup, schedule.FullInterval, now)))
             return new Full("it is due");
         var quiet =
             schedule.DeltaInterval > BackupSchedule.QuietInterval
@@ -102,9 +92,21 @@ public abstract record NextBackup
         return HasMoved(member, end) && (now < end.Time || now - end.Time >= interval) ? new Delta(end) : new Nothing();
     }
 
-    /// <summary>By time: where nothing was written in between, one is like another in all else.</summary>
+    /// <summary>The one that was started last, whatever the clocks showed.</summary>
     public static Manifest? NewestFull(IEnumerable<Manifest> backups) =>
-        backups.Where(backup => backup.IsFull).MaxBy(backup => (backup.Time, backup.Id));
+        backups.Where(backup => backup.IsFull).MaxBy(backup => (backup.Sequence, backup.Time, backup.Id));
+
+    /// <summary>
+    /// A backup that is dated in the future does not postpone the next one. Its id counts if the member's clock differs
+    /// from the agent's: otherwise each new backup would be due again at once.
+    /// </summary>
+    static bool IsRecent(Manifest full, TimeSpan interval, DateTimeOffset now)
+    {
+        var skew = TimeSpan.FromMilliseconds(State.Timeline.SkewMaxMs);
+        var taken =
+            BackupName.TimeOf(full.Id) is { } named && (named - full.Time).Duration() > skew ? named : full.Time;
+        return now - taken < interval && taken - now <= skew;
+    }
 
     /// <summary>
     /// What a delta goes on from. While the first full backup of a history is stored and verified, deltas already go on

@@ -9,12 +9,13 @@ sealed class Tidying(AgentOptions options, AgentParts parts, TimeProvider time, 
     static readonly TimeSpan InspectionIntervalMax = TimeSpan.FromMinutes(10);
 
     readonly long startTimestamp = time.GetTimestamp();
+    readonly OrphanGrace grace = new(options.GarbageGrace, time);
     TimeSpan nextInspection;
 
     public async Task RunAsync(string folder, CancellationToken stopping)
     {
         var content = await parts.Catalogue.ReadAsync(folder, stopping);
-        foreach (var expired in Expired(content, options.Retention))
+        foreach (var expired in Expired(content, options.Retention, options.Schedule.FullInterval))
         {
             await parts.Catalogue.RemoveAsync(expired, stopping);
             AgentLog.Removed(logger, expired.Id, expired.To);
@@ -35,17 +36,16 @@ sealed class Tidying(AgentOptions options, AgentParts parts, TimeProvider time, 
             return;
         var interval = options.GarbageGrace / 4;
         nextInspection = running + (interval < InspectionIntervalMax ? interval : InspectionIntervalMax);
-        var collected = await parts.Catalogue.CollectGarbageAsync(
-            folder,
-            time.GetUtcNow() - options.GarbageGrace,
-            stopping
-        );
+        var collected = await parts.Catalogue.CollectGarbageAsync(folder, grace, stopping);
         if (collected > 0)
             AgentLog.CollectedGarbage(logger, collected);
     }
 
     /// <summary>None while a backup cannot be read that may be readable again: it would need the deltas behind
     /// it.</summary>
-    internal static IReadOnlyList<Manifest> Expired(CatalogueContent content, RetentionPolicy retention) =>
-        content.Unusable.Any(one => one.MayReturn) ? [] : Retention.Expired(content.Backups, retention);
+    internal static IReadOnlyList<Manifest> Expired(
+        CatalogueContent content,
+        RetentionPolicy retention,
+        TimeSpan fullInterval = default
+    ) => content.Unusable.Any(one => one.MayReturn) ? [] : Retention.Expired(content.Backups, retention, fullInterval);
 }

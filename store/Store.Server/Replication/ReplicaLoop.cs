@@ -30,6 +30,7 @@ public sealed partial class ReplicaLoop : IDisposable
     readonly LoopInbox inbox;
     readonly TickSource ticks;
     readonly StepClock steps;
+    readonly MemberClock clock;
     readonly LineRate slowApplies;
     readonly LinePause withheld;
     readonly RaftLogLines news;
@@ -70,13 +71,14 @@ public sealed partial class ReplicaLoop : IDisposable
         inbox = new(options.QueuedRequestsMax, options.QueuedBytesMax);
         ticks = new(time, options.TickInterval);
         steps = new(time);
+        clock = new(time, logger);
         slowApplies = new(time);
         withheld = new(time, WithheldPause);
         lateness = new(time, options, logger);
         news = new(logger);
         view = replica.State.View;
         status = replica.Status;
-        lastRequestId = FirstRequestId(status.Id, time.GetUtcNow());
+        lastRequestId = FirstRequestId(status.Id);
         leadership = new(status.Term, status.Leader);
         watchdog = new(time, options.TickInterval, cpu.Read);
         signs = new(time, options.TickInterval, () => status, SendUnlessBlocked);
@@ -87,6 +89,9 @@ public sealed partial class ReplicaLoop : IDisposable
     /// <summary>The newest published state; for serializable reads, and after <see cref="ReadIndexAsync"/> for
     /// linearizable ones.</summary>
     public StateView View => view;
+
+    /// <summary>The current time, as this member would record it for a revision.</summary>
+    internal ClockReading Clock => clock.Read() with { Estimate = replica.ClockEstimate };
 
     /// <summary>What requests wait for.</summary>
     internal StepClock Steps => steps;
@@ -381,7 +386,7 @@ public sealed partial class ReplicaLoop : IDisposable
     {
         var due = ticks.Take(out var skipped);
         if (due > 0)
-            replica.ClockMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            replica.Clock = clock.ReadForTick();
         for (var i = 0; i < due; i++)
             replica.Tick();
         if (due == 0)
@@ -561,10 +566,9 @@ public sealed partial class ReplicaLoop : IDisposable
 
     ulong NextRequestId() => Interlocked.Increment(ref lastRequestId);
 
-    /// <summary>Sixteen bits of the member, forty of the time in milliseconds, eight to count on: no id of this
-    /// member's earlier lives, nor of another's.</summary>
-    static ulong FirstRequestId(NodeId id, DateTimeOffset now) =>
-        (id.Value << 48) | (((ulong)now.ToUnixTimeMilliseconds() & 0xff_ffff_ffff) << 8);
+    /// <summary>The member's id, then a random start. A start taken from the wall clock could repeat after a restart,
+    /// and an old entry in the log would then answer a new request.</summary>
+    static ulong FirstRequestId(NodeId id) => (id.Value << 48) | (ulong)Random.Shared.NextInt64(1L << 47);
 
     /// <summary>Callers never run on the loop's thread.</summary>
     static TaskCompletionSource<T> NewAnswer<T>() => new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -38,7 +38,7 @@ public sealed class BackupStreams(
             using var turn = await sharing.SnapshotsOf(context.GetHttpContext()).EnterAsync(client.Ended);
             using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
             client.Authorization.Require();
-            var now = time.GetUtcNow();
+            var now = TimedRevision.After(view.Times.Last(view.View.Revision), view.View.Revision, loop.Clock);
             var after = new Revision(request.AfterRevision);
             var refused = Refusal(view.View, after);
             if (refused != StoreError.None && !request.Whole)
@@ -111,7 +111,7 @@ public sealed class BackupStreams(
         : after.Value > 0 && after < view.Compacted ? StoreError.Compacted
         : StoreError.None;
 
-    CopyHead Head(PinnedView pinned, BoltLayout layout, DateTimeOffset now)
+    CopyHead Head(PinnedView pinned, BoltLayout layout, TimedRevision now)
     {
         var view = pinned.View;
         return new()
@@ -123,7 +123,9 @@ public sealed class BackupStreams(
             CompactRevision = view.Compacted.Value,
             Mark = pinned.MarkOf(view.Revision),
             SizeBytes = layout.SizeBytes + SnapshotStreams.HashBytes,
-            TimeMs = now.ToUnixTimeMilliseconds(),
+            TimeMs = now.TimeMs,
+            ClockEpoch = now.Epoch,
+            ClockOffsetMs = now.OffsetMs,
             Version = ServerVersion.Own,
             Incarnation = view.Cluster.Incarnation,
         };

@@ -183,7 +183,7 @@ sealed class CommandRunner(
         foreach (var checkpoint in command.LeaseCheckpoint.Checkpoints)
             leases.Checkpoint(new(checkpoint.ID), checkpoint.RemainingTTL);
         if (command.TimeMs != 0)
-            times.Add(new(store.Revision), command.TimeMs);
+            times.Add(new(store.Revision), ClockReading.Of(command));
         if (command.Incarnation != 0)
             cluster.SetIncarnation(command.Incarnation);
         response = new LeaseCheckpointResponse { Header = Header() };

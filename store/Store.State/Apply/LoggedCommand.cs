@@ -62,6 +62,7 @@ public static class LoggedCommand
             AuthRevision = command.AuthRevision,
             QuotaBytes = command.QuotaBytes,
             TimeMs = command.TimeMs,
+            Clock = command.Clock,
             Incarnation = command.Incarnation,
         };
         return command.CalculateSize() != known.CalculateSize();

@@ -15,6 +15,9 @@ public enum MomentProblem
 
     /// <summary>Nothing has been written then, yet.</summary>
     InTheFuture,
+
+    /// <summary>A clock was wrong around that time: see <see cref="HistoryReader.Candidates"/>.</summary>
+    Ambiguous,
 }
 
 /// <summary>
@@ -34,6 +37,9 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     readonly TimeLabels times = new(view.Times, view.View.Compacted.Value, nowMs);
 
     RangeReader Reader => view.Reader;
+
+    /// <summary>The reading that the current time was taken from.</summary>
+    public ClockReading Clock { get; init; } = new(nowMs);
 
     /// <summary>The first moment that can be read.</summary>
     public ReadMoment Oldest
@@ -232,25 +238,33 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
                 return revision.Value > Reader.Current ? MomentProblem.InTheFuture
                     : revision.Value < Math.Max(Reader.Compacted, 0) ? MomentProblem.TooOld
                     : MomentProblem.None;
-            case Moment.MomentOneofCase.TimeMs:
-                return Find(moment!.TimeMs, ref revision);
             default:
-                return Find(nowMs - moment!.AgeMs, ref revision);
+                if (Candidates(moment!) is not [var only] || only.First != only.Last)
+                    return MomentProblem.Ambiguous;
+                if (only.First == RevisionTimeReader.Future)
+                    return MomentProblem.InTheFuture;
+                revision = new(only.First);
+                return revision.Value < Math.Max(Reader.Compacted, 1) ? MomentProblem.TooOld : MomentProblem.None;
         }
     }
 
-    MomentProblem Find(long timeMs, ref Revision revision)
+    /// <summary>The revisions that a time or an age may stand for. Revision 0 is before the oldest known
+    /// time.</summary>
+    public IReadOnlyList<PositionRange> Candidates(Moment moment)
     {
-        if (timeMs >= nowMs)
-            return timeMs == nowMs ? MomentProblem.None : MomentProblem.InTheFuture;
-        if (view.Times.At(timeMs, revision) is { } pair)
-            revision = pair.Revision;
-        else if (view.Times.From(Revision.None)?.Revision == Revision.Initial)
-            // The store is younger than that, and was empty.
-            revision = Revision.Initial;
-        else
-            return MomentProblem.TooOld;
-        return revision.Value < Reader.Compacted ? MomentProblem.TooOld : MomentProblem.None;
+        var isAge = moment.MomentCase == Moment.MomentOneofCase.AgeMs;
+        var timeMs = isAge ? nowMs - moment.AgeMs : moment.TimeMs;
+        if (isAge && moment.AgeMs == 0)
+            return [PositionRange.Of(Reader.Current)];
+        // A store whose first time is that of its initial revision was empty before.
+        var oldest = view.Times.From(Revision.None)?.Revision == Revision.Initial ? Revision.Initial.Value : 0;
+        return
+        [
+            .. view
+                .Times.At(timeMs, isAge, new(Reader.Current), Clock)
+                .Select(range => new PositionRange(Math.Max(oldest, range.First), Math.Max(oldest, range.Last)))
+                .Distinct(),
+        ];
     }
 
     ReadMoment Told(Revision revision) =>

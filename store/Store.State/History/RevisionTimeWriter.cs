@@ -16,14 +16,13 @@ sealed class RevisionTimeWriter(AppliedBatch batch, IKeyValueEngine engine)
     public TimedRevision? Newest { get; private set; }
 
     public void Restore(Revision current) =>
-        Newest = new RevisionTimeReader((from, to) => engine.Scan(Table.Meta, from, to)).At(long.MaxValue, current);
+        Newest = new RevisionTimeReader((from, to) => engine.Scan(Table.Meta, from, to)).Last(current);
 
-    /// <summary>Time never goes back, whatever the clock of the next leader says.</summary>
-    public void Add(Revision revision, long timeMs)
+    public void Add(Revision revision, ClockReading clock)
     {
         if (revision == Newest?.Revision)
             return;
-        var pair = new TimedRevision(revision, Math.Max(timeMs, Newest?.TimeMs ?? 0), IsFirst: Newest is null);
+        var pair = TimedRevision.After(Newest, revision, clock);
         batch.Writes.Put(Table.Meta, MetaKeys.Time(revision), pair.Encode());
         unwritten.Add(revision);
         Newest = pair;

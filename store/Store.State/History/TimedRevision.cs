@@ -9,8 +9,58 @@ namespace Store.State;
 /// made.</param>
 public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool IsFirst)
 {
-    const byte Format = 1;
-    const int Bytes = 10;
+    const byte Format = 2;
+    const int Bytes = 42;
+
+    /// <summary>Increases at every step of the clock, so the times of one run never decrease.</summary>
+    public uint Run { get; init; }
+
+    /// <summary>Increases when the time elapsed since the previous pair is unknown, as after a reboot of all
+    /// members.</summary>
+    public uint Epoch { get; init; }
+
+    /// <summary>The sum of all measured steps of the clock. Only differences within an epoch are meaningful.</summary>
+    public long OffsetMs { get; init; }
+
+    /// <summary>The time without the measured steps. Within an epoch, differences are elapsed time.</summary>
+    public long SteadyMs => TimeMs - OffsetMs;
+
+    ulong BootId { get; init; }
+
+    long MonotonicMs { get; init; }
+
+    /// <summary>The pair that records a reading of the clock.</summary>
+    /// <param name="previous">The newest pair; null if there is none.</param>
+    public static TimedRevision After(TimedRevision? previous, Revision revision, ClockReading clock)
+    {
+        var pair = new TimedRevision(revision, clock.WallMs, IsFirst: previous is null)
+        {
+            Epoch = 1,
+            BootId = clock.BootId,
+            MonotonicMs = clock.MonotonicMs,
+        };
+        if (previous is not { } last)
+            return pair;
+        var step = last.StepTo(clock);
+        var isStep = step is < -Timeline.ToleranceMs or > Timeline.ToleranceMs;
+        var elapsed = clock.WallMs - last.TimeMs;
+        var continues = step is not null && !isStep && elapsed is >= -Timeline.ToleranceMs and < Timeline.ImplausibleMs;
+        return pair with
+        {
+            TimeMs = !isStep && elapsed is >= -Timeline.ToleranceMs and < 0 ? last.TimeMs : clock.WallMs,
+            Run = continues ? last.Run : last.Run + 1,
+            Epoch = step is null ? last.Epoch + 1 : last.Epoch,
+            OffsetMs = last.OffsetMs + (isStep ? step!.Value : 0),
+        };
+    }
+
+    /// <summary>How far the wall clock has moved beyond the elapsed time; null if that is unknown.</summary>
+    long? StepTo(ClockReading clock) =>
+        clock.BootId != 0 && clock.BootId == BootId && clock.MonotonicMs >= MonotonicMs
+            ? clock.WallMs - TimeMs - (clock.MonotonicMs - MonotonicMs)
+        : clock.Estimate is { } estimate && estimate.Epoch == Epoch
+            ? clock.WallMs - OffsetMs - (estimate.OriginMs + clock.MonotonicMs)
+        : null;
 
     internal byte[] Encode()
     {
@@ -18,6 +68,11 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
         row[0] = Format;
         row[1] = IsFirst ? (byte)1 : (byte)0;
         BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(2), TimeMs);
+        BinaryPrimitives.WriteUInt32BigEndian(row.AsSpan(10), Run);
+        BinaryPrimitives.WriteUInt32BigEndian(row.AsSpan(14), Epoch);
+        BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(18), OffsetMs);
+        BinaryPrimitives.WriteUInt64BigEndian(row.AsSpan(26), BootId);
+        BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(34), MonotonicMs);
         return row;
     }
 
@@ -30,6 +85,13 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
         if (row.Length == 0 || row[0] != Format)
             throw new StateFormatException(row.Length == 0 ? (byte)0 : row[0], Format);
         Invariant.Require(row.Length == Bytes);
-        return new(revision, BinaryPrimitives.ReadInt64BigEndian(row[2..]), row[1] == 1);
+        return new(revision, BinaryPrimitives.ReadInt64BigEndian(row[2..]), row[1] == 1)
+        {
+            Run = BinaryPrimitives.ReadUInt32BigEndian(row[10..]),
+            Epoch = BinaryPrimitives.ReadUInt32BigEndian(row[14..]),
+            OffsetMs = BinaryPrimitives.ReadInt64BigEndian(row[18..]),
+            BootId = BinaryPrimitives.ReadUInt64BigEndian(row[26..]),
+            MonotonicMs = BinaryPrimitives.ReadInt64BigEndian(row[34..]),
+        };
     }
 }

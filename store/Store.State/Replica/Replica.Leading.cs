@@ -203,10 +203,10 @@ public sealed partial class Replica
     /// <summary>One pair of revision and time a second; none while nothing is written.</summary>
     void TellTime()
     {
-        if (ClockMs == 0 || now < nextTimeTick || state.Timed?.Revision == state.View.Revision)
+        if (Clock.WallMs == 0 || now < nextTimeTick || state.Timed?.Revision == state.View.Revision)
             return;
         nextTimeTick = now + options.Ticks(1_000);
-        ProposeAsLeader(new() { LeaseCheckpoint = new(), TimeMs = ClockMs });
+        ProposeAsLeader((Clock with { Estimate = clocks.Estimate }).ToCommand());
     }
 
     /// <summary>

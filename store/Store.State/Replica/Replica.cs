@@ -30,6 +30,7 @@ public sealed partial class Replica
     readonly WaitingReads reads;
     readonly LogRetention retention;
     readonly LeaseClock leases;
+    readonly ClockObserver clocks = new();
     readonly NodeId self;
     StateMachine state;
 
@@ -104,14 +105,18 @@ public sealed partial class Replica
     /// included).</summary>
     public long LeaderChanges { get; private set; }
 
-    /// <summary>The wall clock, milliseconds since 1970, which the shell tells before a tick. Only a leader uses it, to
-    /// say in the log when revisions were made; zero: it does not.</summary>
-    public long ClockMs { get; set; }
+    /// <summary>Set by the shell before a tick. A leader records it in the log as the time of the newest
+    /// revision.</summary>
+    public ClockReading Clock { get; set; }
+
+    /// <summary>May be read on any thread.</summary>
+    public ClockEstimate? ClockEstimate => clocks.Estimate;
 
     public void Tick()
     {
         now++;
         raft.Tick();
+        clocks.Observe(state.Timed, Clock.MonotonicMs);
         ObserveLeadership();
         ExpireRequests();
         if (reads.Retry(now, atOnce: false) is { } context)

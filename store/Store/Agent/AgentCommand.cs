@@ -67,7 +67,7 @@ static class AgentCommand
           --keep-hourly 24                         Of so many hours that have one the newest full backup, and any
                                                    moment since the first of these hours.
           --keep-min 2                             So many full backups, however old.
-          --garbage-grace 6h                       How old an object must be that belongs to no backup
+          --garbage-grace 6h                       How long an object must have belonged to no backup
                                                    before it is removed.
 
         Seeing inside:

@@ -71,7 +71,7 @@ public sealed class CrashTests
                 )
             )
                 await backups.Catalogue.RemoveAsync(expired, cancelled);
-            await backups.Catalogue.CollectGarbageAsync(BackedUpMachine.Cluster, DateTimeOffset.MaxValue, cancelled);
+            await backups.Catalogue.CollectGarbageAsync(BackedUpMachine.Cluster, OrphanGrace.None, cancelled);
             return true;
         }
         catch (MemoryTarget.ProcessDied)
@@ -93,7 +93,7 @@ public sealed class CrashTests
         var latest = await backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled);
         Assert.Equal(backups.Machine.Dump(latest.View.Revision.Value), latest.Dump());
 
-        await backups.Catalogue.CollectGarbageAsync(BackedUpMachine.Cluster, DateTimeOffset.MaxValue, cancelled);
+        await backups.Catalogue.CollectGarbageAsync(BackedUpMachine.Cluster, OrphanGrace.None, cancelled);
         Assert.Equal(listed.Sum(manifest => 1 + manifest.Parts.Length), left.Objects.Count);
         await backups.TakeNextAsync(cancelled);
         Assert.Equal(
@@ -124,19 +124,23 @@ public sealed class CrashTests
     [Fact]
     public void Only_what_is_old_and_of_no_listed_backup_is_garbage()
     {
-        var now = DateTimeOffset.UnixEpoch.AddDays(1);
-        StoredObject Object(string name, int hours) => new(name, 1, now.AddHours(-hours));
-        IReadOnlyList<StoredObject> objects =
+        var clock = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
+        var grace = new OrphanGrace(TimeSpan.FromHours(6), clock);
+        // By their modification times, all objects are decades old.
+        static StoredObject Object(string name) => new(name, 1, DateTimeOffset.UnixEpoch);
+        List<StoredObject> objects =
         [
-            Object("aa/backups/2-0-full-20261127T203400Z-00000001.json", 9),
-            Object("aa/parts/20261127T203400Z-00000001/00000", 9),
-            Object("aa/parts/20261127T203400Z-00000002/00000", 9),
-            Object("aa/parts/20261127T203400Z-00000003/00000", 1),
-            Object("aa/backups/x.json.9.tmp", 9),
+            Object("aa/backups/2-0-full-20261127T203400Z-00000001.json"),
+            Object("aa/parts/20261127T203400Z-00000001/00000"),
+            Object("aa/parts/20261127T203400Z-00000002/00000"),
+            Object("aa/backups/x.json.9.tmp"),
         ];
+        Assert.Empty(grace.Expired(BackupCatalogue.Orphans(objects)));
+        clock.Advance(TimeSpan.FromHours(6));
+        objects.Add(Object("aa/parts/20261127T203400Z-00000003/00000"));
         Assert.Equal(
             ["aa/parts/20261127T203400Z-00000002/00000", "aa/backups/x.json.9.tmp"],
-            BackupCatalogue.Orphans(objects, now.AddHours(-6))
+            grace.Expired(BackupCatalogue.Orphans(objects))
         );
     }
 }

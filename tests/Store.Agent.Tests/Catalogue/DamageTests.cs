@@ -61,7 +61,11 @@ public sealed class DamageTests
         var target = new MemoryTarget();
         using var backups = await TwoChainsAsync(target, cancelled);
         Task<int> InspectAsync() =>
-            backups.Catalogue.CollectGarbageAsync(BackedUpMachine.Cluster, DateTimeOffset.MinValue, cancelled);
+            backups.Catalogue.CollectGarbageAsync(
+                BackedUpMachine.Cluster,
+                new(TimeSpan.MaxValue, TimeProvider.System),
+                cancelled
+            );
         async Task<CatalogueContent> ReadAsync() =>
             await backups.Catalogue.ReadAsync(BackedUpMachine.Cluster, cancelled);
         await InspectAsync();
@@ -109,7 +113,7 @@ public sealed class DamageTests
         Assert.EndsWith("to have that one, ask for revision 3", refused, StringComparison.Ordinal);
         Assert.Equal("a=2", (await backups.RestoreAsync(new RecoveryTarget.Revision(3), cancelled)).Dump());
         // Its parts are not taken for garbage: somebody may want to look at them.
-        Assert.Empty(BackupCatalogue.Orphans(await target.ListAsync("", cancelled), DateTimeOffset.MaxValue));
+        Assert.Empty(BackupCatalogue.Orphans(await target.ListAsync("", cancelled)));
     }
 
     /// <summary>A user who was deleted last would be back.</summary>
@@ -170,7 +174,7 @@ public sealed class DamageTests
     public void A_backup_of_a_time_still_to_come_does_not_hide_the_history_that_came_after_it()
     {
         var ahead = ManifestOf.Delta(20, 21) with { Points = [new(21, ManifestOf.Time(0).AddYears(900))] };
-        var later = ManifestOf.Full(32, at: 1) with { History = "later" };
+        var later = ManifestOf.Full(32, at: 1) with { History = "later", Sequence = 1 };
         var content = new CatalogueContent([ManifestOf.Full(20), ahead, later], []);
         Assert.Equal(32, BackupChoice.Find(content, null, new RecoveryTarget.Latest()).Until);
         Assert.Equal(21, BackupChoice.Find(content, null, new RecoveryTarget.Revision(21)).Until);

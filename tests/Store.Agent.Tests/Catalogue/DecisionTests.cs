@@ -109,14 +109,15 @@ public sealed class DecisionTests
         Assert.Equal(new NextBackup.Delta(ahead), Decide(Member(1, 111), 3, full, ahead));
         NextBackup Asked(double at, WantedFull wanted, params Manifest[] backups) =>
             NextBackup.Decide(backups, Member(1, 100), Schedule, Time(at), isFullUnderWay: false, null, wanted);
-        // By hours: the catalogue does not count it.
-        var hours = new WantedFull(Full(100, at: 9).Id, Time(1));
-        Assert.IsType<NextBackup.Full>(Asked(1, hours, full));
-        Assert.IsType<NextBackup.Nothing>(Asked(1.1, hours, full, Full(100, at: 1.01)));
-        // By minutes: before that time is over, another would not be the newest.
-        var minutes = new WantedFull(Full(100, at: 1.05).Id, Time(1));
-        Assert.IsType<NextBackup.Nothing>(Asked(1.01, minutes, full, Full(100, at: 1.05)));
-        Assert.IsType<NextBackup.Full>(Asked(1.06, minutes, full, Full(100, at: 1.05)));
+        foreach (var at in new[] { 1.05, 9 })
+        {
+            var future = Full(100, at) with { Sequence = 1 };
+            var wanted = new WantedFull(future.Id, Time(1));
+            Assert.IsType<NextBackup.Full>(Asked(1, wanted, full, future));
+            Assert.IsType<NextBackup.Nothing>(
+                Asked(1.02, wanted, full, future, Full(100, at: 1.01) with { Sequence = 2 })
+            );
+        }
     }
 
     [Fact]

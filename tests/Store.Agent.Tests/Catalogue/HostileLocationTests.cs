@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using LocalCluster;
-using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Store.Agent.Tests;
@@ -143,26 +142,6 @@ public sealed partial class HostileLocationTests : IDisposable
             ["20261103", "20261102", "20261101"],
             read.Unusable.Select(problem => problem.Message.Split("-full-")[1][..8])
         );
-    }
-
-    /// <summary>It would be the newest for years: no other would be taken, and older ones would be removed. Clocks
-    /// differ by seconds; one that was ahead by hours would end backups for as long.</summary>
-    [Theory]
-    [InlineData(60 * 24 * 365)]
-    [InlineData(6)]
-    public async Task Somebody_puts_a_backup_of_the_future_there_and_an_agent_does_not_count_it_until_then(int minutes)
-    {
-        var target = new MemoryTarget();
-        using var backups = new BackedUpMachine(target: target);
-        await backups.TakeFullAsync(Stop);
-        var clock = new FakeTimeProvider(backups.Now.AddMinutes(-minutes));
-        var catalogue = new BackupCatalogue(target, null, clock);
-        var read = await catalogue.ReadAsync("", Stop);
-        Assert.Empty(read.Backups);
-        Assert.Single(read.Ahead);
-        Assert.Contains("still to come", Assert.Single(read.Unusable).Message, StringComparison.Ordinal);
-        clock.Advance(TimeSpan.FromMinutes(minutes - 4));
-        Assert.Single((await catalogue.ReadAsync("", Stop)).Backups);
     }
 
     [Theory]

@@ -47,7 +47,7 @@ public sealed class DrillRecordTests
         await new DrillRecord(target, key).WriteAsync(Cluster, Held, cancelled);
         Assert.Equal(
             0,
-            await new BackupCatalogue(target, key).CollectGarbageAsync(Cluster, DateTimeOffset.MaxValue, cancelled)
+            await new BackupCatalogue(target, key).CollectGarbageAsync(Cluster, OrphanGrace.None, cancelled)
         );
         Assert.Empty((await new BackupCatalogue(target, key).ReadAsync("", cancelled)).Unusable);
         Assert.Equal(Held, await new DrillRecord(target, key).ReadAsync(Cluster, cancelled));

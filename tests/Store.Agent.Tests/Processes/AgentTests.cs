@@ -506,7 +506,7 @@ public sealed class AgentTests : IDisposable
             .EnumerateFiles(Location, "*", SearchOption.AllDirectories)
             .Select(file => new StoredObject(Path.GetRelativePath(Location, file), 0, DateTimeOffset.MinValue))
             .ToList();
-        return BackupCatalogue.Orphans(objects, DateTimeOffset.MaxValue).Count;
+        return BackupCatalogue.Orphans(objects).Count;
     }
 
     static async Task<long> PutAsync(MemberProcess member, string key, string value, CancellationToken cancelled) =>

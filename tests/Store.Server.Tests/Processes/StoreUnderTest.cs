@@ -77,8 +77,14 @@ sealed partial class StoreUnderTest : IAsyncDisposable
         StartAsync(("STORE_TEST", ""), cancellationToken, flags);
 
     /// <param name="variable">Of its environment.</param>
-    public static async Task<StoreUnderTest> StartAsync(
+    public static Task<StoreUnderTest> StartAsync(
         (string Name, string Value) variable,
+        CancellationToken cancellationToken,
+        params string[] flags
+    ) => StartAsync([variable], cancellationToken, flags);
+
+    public static async Task<StoreUnderTest> StartAsync(
+        (string Name, string Value)[] environment,
         CancellationToken cancellationToken,
         params string[] flags
     )
@@ -88,7 +94,7 @@ sealed partial class StoreUnderTest : IAsyncDisposable
             Ports.Take(),
             Ports.Take(),
             flags,
-            variable
+            environment
         );
         await Task.WhenAny(store.ready.Task, store.process.WaitForExitAsync(cancellationToken))
             .WaitAsync(StartTimeMax, cancellationToken);

@@ -16,6 +16,9 @@ sealed class CommittedLog
     /// <summary>What a naive store makes of the log.</summary>
     public ModelStore Model { get; } = new();
 
+    /// <summary>The clock readings in the log, with the revision that each dates.</summary>
+    public List<(long Revision, ClockReference Clock)> Times { get; } = [];
+
     public LogIndex Last => new((ulong)entries.Count);
 
     public int Count => entries.Count;
@@ -64,5 +67,7 @@ sealed class CommittedLog
             );
         }
         Model.Apply(entry.Index, command);
+        if (command.Clock is { } clock)
+            Times.Add((Model.Revision.Value, clock));
     }
 }

@@ -19,6 +19,11 @@ sealed class LogFile : LogOutput
     readonly LogRotation? rotation;
     readonly TimeProvider time;
     readonly UnixFileMode mode;
+    readonly (DateTimeOffset Time, long Timestamp) start;
+
+    /// <summary>For the files that this process has rotated, by the time in their names: when, by the monotonic clock.
+    /// After a jump of the wall clock, names show neither their order nor their age.</summary>
+    readonly Dictionary<DateTime, long> rotated = [];
     FileStream file;
     Task tidying = Task.CompletedTask;
 
@@ -28,6 +33,7 @@ sealed class LogFile : LogOutput
         this.rotation = rotation;
         this.time = time;
         this.mode = mode;
+        start = (time.GetUtcNow(), time.GetTimestamp());
         file = OpenFile();
     }
 
@@ -134,8 +140,13 @@ sealed class LogFile : LogOutput
         file = OpenFile();
         full.Dispose();
         // Compressing takes time, and whoever logs must not wait for it.
+        var timestamp = time.GetTimestamp();
         tidying = tidying.ContinueWith(
-            _ => Tidy(rule),
+            _ =>
+            {
+                rotated[TimeOf(aside).GetValueOrDefault()] = timestamp;
+                Tidy(rule);
+            },
             CancellationToken.None,
             TaskContinuationOptions.None,
             TaskScheduler.Default
@@ -152,12 +163,16 @@ sealed class LogFile : LogOutput
                 .GetFiles(Path.GetDirectoryName(path)!, Path.GetFileName(WithoutExtension) + "-*")
                 .Select(name => (Name: name, Time: TimeOf(name)))
                 .Where(f => f.Time is not null)
-                .OrderByDescending(f => f.Time)
+                .OrderByDescending(f => (rotated.GetValueOrDefault(f.Time!.Value, long.MinValue), f.Time))
                 .ToArray();
-            var oldest = (rule.LocalTime ? time.GetLocalNow() : time.GetUtcNow()).DateTime - rule.AgeMax;
+            foreach (var gone in rotated.Keys.Except(old.Select(f => f.Time!.Value)).ToList())
+                rotated.Remove(gone);
             for (var i = 0; i < old.Length; i++)
             {
-                if ((rule.FilesMax > 0 && i >= rule.FilesMax) || (rule.AgeMax > TimeSpan.Zero && old[i].Time < oldest))
+                if (
+                    (rule.FilesMax > 0 && i >= rule.FilesMax)
+                    || (rule.AgeMax > TimeSpan.Zero && AgeOf(old[i].Time!.Value, rule) > rule.AgeMax)
+                )
                     File.Delete(old[i].Name);
                 else if (rule.Compress && !old[i].Name.EndsWith(Compressed, StringComparison.Ordinal))
                     Compress(old[i].Name);
@@ -167,6 +182,16 @@ sealed class LogFile : LogOutput
         {
             // Tried again with the next rotation.
         }
+    }
+
+    /// <summary>Of a file from before this process started, the smaller of its ages by the wall clock now and by the
+    /// wall clock at the start.</summary>
+    TimeSpan AgeOf(DateTime name, LogRotation rule)
+    {
+        if (rotated.TryGetValue(name, out var timestamp))
+            return time.GetElapsedTime(timestamp);
+        var now = new[] { time.GetUtcNow(), start.Time + time.GetElapsedTime(start.Timestamp) }.Min();
+        return (rule.LocalTime ? TimeZoneInfo.ConvertTime(now, time.LocalTimeZone) : now).DateTime - name;
     }
 
     /// <summary>Null for a file that is none of ours.</summary>

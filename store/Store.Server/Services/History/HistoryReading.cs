@@ -21,7 +21,7 @@ sealed record HistoryReading(
         LastMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
     /// <summary>False for a moment that only backups can tell of.</summary>
-    /// <exception cref="RpcException">It is still to come, or no calendar has it.</exception>
+    /// <exception cref="RpcException">It is in the future, ambiguous or out of range.</exception>
     public bool TryFind(Moment? moment, out ReadMoment found)
     {
         if (!IsInCalendar(moment))
@@ -30,7 +30,18 @@ sealed record HistoryReading(
         {
             MomentProblem.None => true,
             MomentProblem.TooOld => false,
-            _ => throw Refused($"{Name(moment)} is still to come: the newest revision is {History.Newest.Revision}"),
+            MomentProblem.Ambiguous => throw Refused(
+                AmbiguousTime.Explain(Name(moment), History.Candidates(moment!))
+                    + ". Compare them with store history or store diff, and give a revision instead of the time"
+            ),
+            _ => throw Refused(
+                $"{Name(moment)} is still to come: the newest revision is {History.Newest.Revision}"
+                    + (
+                        moment?.MomentCase == Moment.MomentOneofCase.TimeMs
+                            ? $", and the member's clock shows {At(NowMs)}"
+                            : ""
+                    )
+            ),
         };
     }
 

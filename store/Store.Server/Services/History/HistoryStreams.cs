@@ -19,8 +19,7 @@ public sealed partial class HistoryStreams(
     LeaderLoss leaderLoss,
     IHostApplicationLifetime lifetime,
     Sharing sharing,
-    WaitingAgents agents,
-    TimeProvider time
+    WaitingAgents agents
 ) : History.HistoryBase
 {
     const int ChangesByDefault = 1_000,
@@ -261,15 +260,15 @@ public sealed partial class HistoryStreams(
             var mayReadCompacted =
                 Authorization.Check(bearer.Checked!, bearer.Credentials, RequiredAccess.ReadCompacted, static _ => null)
                 == StoreError.None;
-            var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+            var now = loop.Clock;
             await answer(
                 new(
-                    new(view, now, RangePageBytes),
+                    new(view, now.WallMs, RangePageBytes) { Clock = now },
                     identity.Header(view.View.Revision, loop.Status),
                     view.View,
                     memory,
                     agents.For(ConnectedClient.Of(context.GetHttpContext()), mayReadCompacted),
-                    now,
+                    now.WallMs,
                     client.Ended
                 )
             );

@@ -1,0 +1,152 @@
+namespace Store.State;
+
+/// <summary>
+/// Maps a time to a position of a history whose times were recorded by clocks that may have been wrong. The order of
+/// the positions is certain. Where the times allow more than one position, all are returned. See
+/// docs/design/clocks.md.
+/// </summary>
+/// <param name="runs">In the order of their positions.</param>
+/// <param name="nowMs">The current time, in milliseconds since 1970.</param>
+public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
+{
+    /// <summary>A smaller difference between two clocks is within the resolution of recorded times.</summary>
+    public const long ToleranceMs = 2_000;
+
+    /// <summary>A smaller step is skew. It only makes the times around it ambiguous.</summary>
+    public const long SkewMaxMs = 60_000;
+
+    /// <summary>A time that is this far after now, or before the history, is known to be wrong.</summary>
+    public const long ImplausibleMs = 7 * TimeSpan.MillisecondsPerDay;
+
+    /// <summary>Returns at least one range, in order.</summary>
+    /// <param name="isAge">The time was computed from the current clock, so no other clock can be meant.</param>
+    /// <param name="positionAt">Given a run's index and a time between its first and last, returns the last position
+    /// that was recorded by then.</param>
+    public IReadOnlyList<PositionRange> Resolve(long timeMs, bool isAge, Func<int, long, long> positionAt)
+    {
+        var shifts = Shifts(timeMs, ignoresSkew: !isAge && !IsNearSkew(timeMs));
+        var found = ByCurrentClock(Plausible(shifts, timeMs), timeMs, positionAt);
+        if (!isAge)
+            AddByFormerClocks(found, shifts, timeMs, positionAt);
+        return [.. found.Distinct().OrderBy(range => (range.First, range.Last))];
+    }
+
+    /// <summary>The last time of each run by the current clock; null for a time that is known to be wrong.</summary>
+    public long?[] CorrectedTimes()
+    {
+        var times = new long?[runs.Count];
+        foreach (var run in Plausible(Shifts(nowMs, ignoresSkew: true), nowMs))
+            times[run.Index] = run.LastMs;
+        return times;
+    }
+
+    /// <summary>For each run, what must be added to its times to undo the measured steps after it.</summary>
+    long[] Shifts(long timeMs, bool ignoresSkew)
+    {
+        Dictionary<uint, long> current = [];
+        foreach (var run in runs.Where(run => run.FirstMs <= Horizon(timeMs)))
+            current[run.Epoch] = run.OffsetMs;
+        return
+        [
+            .. runs.Select(run => current.GetValueOrDefault(run.Epoch, run.OffsetMs) - run.OffsetMs)
+                .Select(shift => ignoresSkew && IsSkew(shift) ? 0 : shift),
+        ];
+    }
+
+    static bool IsSkew(long stepMs) => stepMs is > -SkewMaxMs and < SkewMaxMs;
+
+    long Horizon(long timeMs) => Math.Max(nowMs, timeMs) + ImplausibleMs;
+
+    /// <summary>The measured step of the clock before a run; null if it is unknown.</summary>
+    long? StepBefore(int index) =>
+        index > 0 && index < runs.Count && runs[index].Epoch == runs[index - 1].Epoch
+            ? runs[index].OffsetMs - runs[index - 1].OffsetMs
+            : null;
+
+    bool IsNearSkew(long timeMs) =>
+        Enumerable
+            .Range(0, runs.Count)
+            .Any(i => StepBefore(i) is { } step and not 0 && IsSkew(step) && IsSkew((runs[i].FirstMs - timeMs) / 2));
+
+    List<CorrectedRun> Plausible(long[] shifts, long timeMs)
+    {
+        var all = runs.Select((run, i) => new CorrectedRun(i, run.FirstMs + shifts[i], run.LastMs + shifts[i]))
+            .ToList();
+        var past = all.FindAll(run => run.FirstMs <= Horizon(timeMs));
+        // If all times are in the future, it is the current clock that is wrong.
+        if (past is not [var first, ..])
+            return all;
+        if (timeMs >= first.FirstMs)
+            past.RemoveAll(run => run.LastMs < first.FirstMs - ImplausibleMs);
+        return past;
+    }
+
+    /// <summary>Finds every place where the corrected times pass the given one.</summary>
+    List<PositionRange> ByCurrentClock(List<CorrectedRun> corrected, long timeMs, Func<int, long, long> positionAt)
+    {
+        var (ahead, behind) = OutOfOrder(corrected);
+        List<PositionRange> found = [];
+        for (var i = 0; i <= corrected.Count; i++)
+        {
+            if (i < corrected.Count && corrected[i] is var run && run.FirstMs <= timeMs)
+            {
+                if (timeMs < run.LastMs)
+                    found.Add(PositionRange.Of(positionAt(run.Index, timeMs - run.FirstMs + runs[run.Index].FirstMs)));
+            }
+            else if (i == 0 || corrected[i - 1].LastMs <= timeMs)
+                found.Add(Gap(i));
+        }
+        return found;
+
+        // Runs around the gap whose times are in doubt may have been written on either side of the time.
+        PositionRange Gap(int next)
+        {
+            var previous = next - 1;
+            while (previous >= 0 && behind[previous])
+                previous--;
+            while (next < corrected.Count && ahead[next])
+                next++;
+            var last = (next < corrected.Count ? corrected[next].Index : runs.Count) - 1;
+            return new(
+                previous < 0 ? 0 : runs[corrected[previous].Index].LastPosition,
+                last < 0 ? 0 : runs[last].LastPosition
+            );
+        }
+    }
+
+    /// <summary>Which runs start after a later one, and which end before an earlier one.</summary>
+    static (bool[] Ahead, bool[] Behind) OutOfOrder(List<CorrectedRun> corrected)
+    {
+        var (ahead, behind) = (new bool[corrected.Count], new bool[corrected.Count]);
+        var (earliest, latest) = (long.MaxValue, long.MinValue);
+        for (var (i, j) = (0, corrected.Count - 1); j >= 0; i++, j--)
+        {
+            behind[i] = corrected[i].LastMs + ToleranceMs < latest;
+            latest = Math.Max(latest, corrected[i].LastMs);
+            ahead[j] = corrected[j].FirstMs - ToleranceMs > earliest;
+            earliest = Math.Min(earliest, corrected[j].FirstMs);
+        }
+        return (ahead, behind);
+    }
+
+    /// <summary>A measured step does not show on which side the clock was right, so the recorded times count
+    /// too.</summary>
+    void AddByFormerClocks(List<PositionRange> found, long[] shifts, long timeMs, Func<int, long, long> positionAt)
+    {
+        for (var i = 0; i < runs.Count; i++)
+        {
+            var run = runs[i];
+            var end = StepBefore(i + 1) is { } step ? runs[i + 1].FirstMs - step : run.LastMs + 1;
+            if (shifts[i] == 0 || timeMs < run.FirstMs || timeMs >= end)
+                continue;
+            if (shifts[i] > ImplausibleMs)
+                found.Remove(PositionRange.Of(0));
+            found.Add(PositionRange.Of(timeMs < run.LastMs ? positionAt(i, timeMs) : run.LastPosition));
+        }
+        // The clock has skipped this time, and has not come back.
+        if (found is [{ Last: 0 }] && runs is [var first, ..] && shifts[0] > 0 && timeMs >= first.FirstMs)
+            found[0] = new(0, runs[^1].LastPosition);
+    }
+
+    readonly record struct CorrectedRun(int Index, long FirstMs, long LastMs);
+}

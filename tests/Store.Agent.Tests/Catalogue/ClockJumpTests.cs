@@ -1,0 +1,91 @@
+using Xunit;
+using static Store.Agent.Tests.ManifestOf;
+
+namespace Store.Agent.Tests;
+
+/// <summary>Forty days of backups, a few of which were dated by a wrong clock.</summary>
+public sealed class ClockJumpTests
+{
+    const int Year = 365 * 24,
+        Hours = 40 * 24,
+        JumpAt = Hours - 30,
+        ReturnAt = Hours - 20;
+
+    /// <summary>The backups end in 2025, so that none but those of a wrong clock are in the future.</summary>
+    static readonly double Start = -600 * 24;
+
+    public static TheoryData<int, bool> Jumps =>
+        new() { (Year * 20, false), (Year, true), (-Year, false), (-Year, true), (24, true), (-24, true) };
+
+    [Theory]
+    [MemberData(nameof(Jumps))]
+    public void Retention_keeps_everything_that_it_keeps_with_a_correct_clock(int jump, bool isMeasured)
+    {
+        static IEnumerable<long> Restorable(List<Manifest> backups) =>
+            backups
+                .Select(backup => backup.To)
+                .Distinct()
+                .Where(revision =>
+                    RecoveryPlan.Find(backups, new RecoveryTarget.Revision(revision), out _) is not null
+                );
+        var policy = RetentionPolicy.Default with { Hourly = 0 };
+        var (expected, actual) = (Take(0, false, policy), Take(jump, isMeasured, policy));
+        Assert.Empty(Restorable(expected).Except(Restorable(actual)));
+        Assert.InRange(actual.Count, expected.Count, expected.Count + 12);
+    }
+
+    [Theory]
+    [MemberData(nameof(Jumps))]
+    public void A_time_gives_the_right_revision_or_names_it_as_a_candidate(int jump, bool isMeasured)
+    {
+        var backups = Take(jump, isMeasured, RetentionPolicy.Default);
+        for (var hour = Hours - 60; hour < Hours; hour++)
+        {
+            var plan = RecoveryPlan.Find(backups, new RecoveryTarget.Time(Time(Start + hour + 0.5)), out var why);
+            if (plan is not null)
+                Assert.Equal(hour + 1, plan.Until);
+            else
+                Assert.Contains("is ambiguous", why, StringComparison.Ordinal);
+            if (Math.Abs(jump) >= Year && (isMeasured || hour is < JumpAt - 1 or >= ReturnAt))
+                Assert.NotNull(plan);
+        }
+        Assert.Equal(Hours, RecoveryPlan.Newest(backups)!.Until);
+    }
+
+    [Theory]
+    [InlineData(Year)]
+    [InlineData(-Year)]
+    public void Full_backups_stay_on_schedule(int jump)
+    {
+        NextBackup Next(double at, params Manifest[] backups) =>
+            NextBackup.Decide(
+                backups,
+                new("", 1, 1, 1, true, true, false),
+                BackupSchedule.Default,
+                Time(at),
+                isFullUnderWay: false
+            );
+        Assert.IsType<NextBackup.Full>(Next(7, Full(1), Full(1, at: jump)));
+        // Only the member's clock is wrong.
+        var skewed = Full(1, at: jump) with { Id = Full(1).Id };
+        Assert.IsType<NextBackup.Nothing>(Next(1, skewed));
+        Assert.IsType<NextBackup.Full>(Next(7, skewed));
+    }
+
+    /// <summary>One revision and one backup an hour. Retention runs after each full backup.</summary>
+    static List<Manifest> Take(int jump, bool isMeasured, RetentionPolicy policy)
+    {
+        List<Manifest> backups = [];
+        for (var hour = 0; hour < Hours; hour++)
+        {
+            var error = hour is >= JumpAt and < ReturnAt ? jump : 0;
+            var at = Start + hour + error;
+            var backup = hour % 6 == 0 ? Full(hour + 1, at, compacted: hour) : Delta(hour, hour + 1, at);
+            var point = backup.Points[0] with { OffsetMs = isMeasured ? error * TimeSpan.MillisecondsPerHour : 0 };
+            backups.Add(backup with { Points = [point], Sequence = hour / 6 });
+            if (backup.IsFull)
+                backups = [.. backups.Except(Retention.Expired(backups, policy))];
+        }
+        return backups;
+    }
+}
