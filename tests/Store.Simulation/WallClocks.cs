@@ -61,21 +61,36 @@ sealed class WallClocks(World world)
             .First();
         var now = Read(member.Id) with { Estimate = member.Replica.ClockEstimate };
         long NewestAt(long time) => kept.LastOrDefault(pair => pair.Value.TrueMs <= time).Key;
-        for (var time = first + SlackMs; time < NowMs - SlackMs; time += 500)
+        // A new leader's estimate of a jump is off by the delay with which it has applied earlier times.
+        var slack =
+            SlackMs
+            + 2
+                * kept.Max(pair =>
+                    (long)Math.Abs(Math.IEEERemainder(view.Times.From(new(pair.Key))?.OffsetMs ?? 0, Hour))
+                );
+        for (var time = first + slack; time < NowMs - slack; time += 500)
         {
             var found = view.Times.At(time, isAge: false, view.Revision, now);
-            var (low, high) = (NewestAt(time - SlackMs), NewestAt(time + SlackMs));
+            var (low, high) = (NewestAt(time - slack), NewestAt(time + slack));
             if (!found.Any(range => range.First <= high && range.Last >= low))
-                throw Failure(time, found, $"it was revision {low} to {high}");
-            if (
-                Jump == Year
-                && time - SlackMs > recovered
-                && found.Any(range => range.First < low || range.Last > high)
-            )
-                throw Failure(time, found, "the clock had recovered");
+                throw Failure(view, time, found, $"it was revision {low} to {high}");
+            if (Jump == Year && time - slack > recovered && found.Any(range => range.First < low || range.Last > high))
+                throw Failure(view, time, found, "the clock had recovered");
         }
     }
 
-    static SimulationFailureException Failure(long time, IReadOnlyList<PositionRange> found, string but) =>
-        new($"the time {time - Start} ms maps to {string.Join(", ", found)}, but {but}");
+    SimulationFailureException Failure(StateView view, long time, IReadOnlyList<PositionRange> found, string but)
+    {
+        var recorded = pairs
+            .Keys.Select(revision => view.Times.From(new(revision)))
+            .OfType<TimedRevision>()
+            .Distinct()
+            .Select(pair =>
+                $"\n  revision {pair.Revision} at {pairs[pair.Revision.Value].TrueMs - Start}: time {pair.TimeMs - Start},"
+                + $" epoch {pair.Epoch}, offset {pair.OffsetMs}"
+            );
+        return new(
+            $"the time {time - Start} ms maps to {string.Join(", ", found)}, but {but}{string.Concat(recorded)}"
+        );
+    }
 }

@@ -38,6 +38,9 @@ public sealed record AgentReport
     /// Null from agents of earlier versions, whose <see cref="RecoverableFrom"/> is the oldest full backup.</summary>
     public IReadOnlyList<AgentMoments>? Older { get; init; }
 
+    /// <summary>Times that may not identify one revision, because a clock was wrong.</summary>
+    public IReadOnlyList<AgentAmbiguity>? Ambiguous { get; init; }
+
     /// <summary>Everything that was acknowledged before can be restored, by backups that were read back and verified;
     /// null while nothing can.</summary>
     public DateTimeOffset? RecoverableTo { get; init; }
@@ -85,6 +88,9 @@ public sealed record AgentReport
             Folder = Text(Folder),
             PublicKey = PublicKey is { Length: 16 } key && key.All(char.IsAsciiHexDigitLower) ? key : null,
             Older = Older?.OfType<AgentMoments>().Take(AgentMoments.Most).ToList(),
+            Ambiguous = Ambiguous?.OfType<AgentAmbiguity>().Take(AgentMoments.Most).ToList() is { Count: > 0 } periods
+                ? periods
+                : null,
             LastFull = LastFull is { } full && Text(full.Id) is { } id ? full with { Id = id } : null,
             LastFailure = LastFailure is { } failure ? failure with { Message = Text(failure.Message) ?? "" } : null,
             LastDrill = LastDrill is { } drill ? drill with { Problem = Text(drill.Problem) } : null,
@@ -155,6 +161,9 @@ public sealed record AgentMoments(DateTimeOffset From, DateTimeOffset Until)
     /// let through here must not be refused there, when the cluster has stopped.</summary>
     public static readonly TimeSpan NearMost = TimeSpan.FromMinutes(4);
 }
+
+/// <summary>A time in this period may stand for any revision from the first to the last.</summary>
+public sealed record AgentAmbiguity(DateTimeOffset From, DateTimeOffset Until, long FirstRevision, long LastRevision);
 
 public sealed record AgentBackup(string Id, long Revision, DateTimeOffset Time, long Bytes, long StoredBytes);
 

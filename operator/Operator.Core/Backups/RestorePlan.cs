@@ -154,6 +154,15 @@ abstract record RestorePlan
         if (source.Time is not { } text)
             return null;
         var time = DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
+        if (known.Ambiguous?.FirstOrDefault(period => period.From <= time && time <= period.Until) is { } doubt)
+            return new Refused(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{Text(time)} is ambiguous, because a member's clock was wrong or was changed. It may be any"
+                        + $" revision from {doubt.FirstRevision} to {doubt.LastRevision}: create another StoreRestore"
+                        + $" with spec.revision"
+                )
+            );
         return time > until
             ? new Refused(
                 $"what was written until {text} is not backed up yet, only what was until {until:u}; it is waited for"

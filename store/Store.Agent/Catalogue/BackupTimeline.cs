@@ -13,28 +13,28 @@ readonly record struct BackupPoint(Manifest Backup, RecoveryPoint Point)
 /// <summary>The recovery points of one cluster in the order in which they happened, whatever their times are.</summary>
 static class BackupTimeline
 {
-    static readonly long LatestMs = new DateTimeOffset(9000, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+    static readonly long LatestMs = new DateTimeOffset(8999, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
 
-    /// <summary>Oldest first.</summary>
-    public static IEnumerable<IReadOnlyCollection<Manifest>> Histories(IEnumerable<Manifest> backups) =>
+    /// <summary>In the order in which they began.</summary>
+    static IEnumerable<IReadOnlyCollection<Manifest>> Histories(IEnumerable<Manifest> backups) =>
         backups
             .GroupBy(backup => backup.History)
-            .OrderBy(history => history.Max(backup => backup.Sequence))
-            .ThenBy(history => history.Max(backup => backup.Time))
+            .OrderBy(history => history.Min(backup => backup.Sequence))
+            .ThenBy(history => history.Min(backup => backup.Time))
             .Select(history => history.ToList());
 
     /// <summary>Oldest first.</summary>
-    /// <param name="lastOnly">One point for each backup, though merged ones have more.</param>
-    public static List<BackupPoint> Points(IEnumerable<Manifest> backups, bool lastOnly = false) =>
+    /// <param name="pointsOf">Selects some of a merged backup's points; null for all.</param>
+    public static List<BackupPoint> Points(
+        IEnumerable<Manifest> backups,
+        Func<Manifest, IEnumerable<RecoveryPoint>>? pointsOf = null
+    ) =>
         [
             .. Histories(backups)
                 .SelectMany(history =>
                     history
                         .SelectMany(backup =>
-                            (lastOnly ? [backup.Points[^1]] : backup.Points).Select(point => new BackupPoint(
-                                backup,
-                                point
-                            ))
+                            (pointsOf?.Invoke(backup) ?? backup.Points).Select(point => new BackupPoint(backup, point))
                         )
                         .OrderBy(each => (each.Point.Revision, each.TimeMs - each.Point.OffsetMs, each.Backup.Id))
                 ),
@@ -59,16 +59,20 @@ static class BackupTimeline
     /// wrong has that of its neighbor.</summary>
     public static IReadOnlyCollection<Manifest> Corrected(IEnumerable<Manifest> backups, DateTimeOffset now)
     {
-        var points = Points(backups, lastOnly: true);
+        var points = Points(backups, static backup => [backup.Points[^1]]);
         var times = Of(points, now).CorrectedTimes();
         var time = times.FirstOrDefault(known => known is not null) ?? 0;
         return [.. points.Select((each, i) => Dated(each.Backup, time = times[i] ?? time))];
     }
 
+    /// <summary>Limited to the years that a manifest may have.</summary>
+    public static DateTimeOffset TimeOf(long timeMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(timeMs, 0, LatestMs));
+
     /// <summary>A copy with a single recovery point.</summary>
     public static Manifest Dated(Manifest backup, long timeMs) =>
         backup with
         {
-            Points = [new(backup.To, DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(timeMs, 0, LatestMs)))],
+            Points = [new(backup.To, TimeOf(timeMs))],
         };
 }

@@ -169,7 +169,10 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
 
     /// <summary>The one that was gone on with last is the first.</summary>
     static IEnumerable<IReadOnlyCollection<Manifest>> Histories(IReadOnlyCollection<Manifest> backups) =>
-        BackupTimeline.Histories(backups).Reverse();
+        backups
+            .GroupBy(backup => backup.History)
+            .OrderByDescending(history => history.Max(backup => (backup.Sequence, backup.Time)))
+            .Select(history => history.ToList());
 
     /// <summary>From the newest full one before it, or else from a later one, which holds all that compaction had
     /// left.</summary>

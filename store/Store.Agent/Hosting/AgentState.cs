@@ -38,7 +38,11 @@ public sealed record AgentStatus(
     IReadOnlyList<string> Unusable,
     FailedAttempt? LastFailure,
     DrillResult? LastDrill
-);
+)
+{
+    /// <summary>Empty unless a clock was wrong.</summary>
+    public IReadOnlyList<AmbiguousPeriod> Ambiguous { get; init; } = [];
+}
 
 /// <summary>What loops tell, and reports read. One loop writes each part.</summary>
 sealed class AgentState
@@ -109,6 +113,7 @@ sealed class AgentState
             : end.Time < now ? end.Time
             : now;
         var kept = KeptMoments.Of(BackupTimeline.Corrected(content.Backups, now));
+        var ambiguous = AmbiguousPeriod.Of(content.Backups, now);
         lock (gate)
         {
             status = status with
@@ -118,6 +123,7 @@ sealed class AgentState
                 RecoverableFrom = kept is [.., var last] ? last.From : null,
                 Older = [.. kept.SkipLast(1).TakeLast(OlderMost)],
                 RecoverableTo = to,
+                Ambiguous = ambiguous,
                 RecoverableRevision = newest?.Until ?? 0,
                 Fulls = content.Backups.Count(backup => backup.IsFull),
                 Deltas = content.Backups.Count(backup => !backup.IsFull),

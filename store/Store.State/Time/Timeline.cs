@@ -18,6 +18,8 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
     /// <summary>A time that is this far after now, or before the history, is known to be wrong.</summary>
     public const long ImplausibleMs = 7 * TimeSpan.MillisecondsPerDay;
 
+    const long NearSkewMs = 2 * SkewMaxMs;
+
     /// <summary>Returns at least one range, in order.</summary>
     /// <param name="isAge">The time was computed from the current clock, so no other clock can be meant.</param>
     /// <param name="positionAt">Given a run's index and a time between its first and last, returns the last position
@@ -40,11 +42,58 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         return times;
     }
 
+    /// <summary>Disjoint periods, in order, that contain every time for which <see cref="Resolve"/> finds more than one
+    /// position. They may contain others too.</summary>
+    public List<(long FromMs, long UntilMs)> DoubtfulPeriods()
+    {
+        List<(long FromMs, long UntilMs)> merged = [];
+        foreach (var (from, until) in Doubts().Order())
+        {
+            if (merged is [.., var last] && from <= last.UntilMs)
+                merged[^1] = (last.FromMs, Math.Max(last.UntilMs, until));
+            else
+                merged.Add((from, until));
+        }
+        return merged;
+    }
+
+    IEnumerable<(long FromMs, long UntilMs)> Doubts()
+    {
+        var shifts = Shifts(nowMs, ignoresSkew: true);
+        var corrected = Plausible(shifts, nowMs);
+        var (ahead, behind) = OutOfOrder(corrected);
+        for (var i = 1; i < corrected.Count; i++)
+        {
+            var (before, after) = (corrected[i - 1], corrected[i]);
+            if (ahead[i] || behind[i - 1] || after.Index > before.Index + 1 || after.FirstMs < before.LastMs)
+                yield return (Math.Min(before.LastMs, after.FirstMs), Math.Max(before.LastMs, after.FirstMs));
+        }
+        foreach (var (from, until, _) in DoubtfulOutages(shifts))
+            yield return (from, until);
+        if (corrected is [.., var newest] && (newest.Index < runs.Count - 1 || behind[^1]))
+            yield return (newest.LastMs, Math.Max(newest.LastMs, nowMs));
+        for (var i = 0; i < runs.Count; i++)
+        {
+            if (shifts[i] != 0)
+                yield return (runs[i].FirstMs, Math.Max(runs[i].LastMs, EndOf(i)));
+            if (FollowsSkew(i))
+                yield return (runs[i].FirstMs - NearSkewMs, runs[i].FirstMs + NearSkewMs);
+        }
+    }
+
+    /// <summary>Until when the clock of a run is known to have been in use, by that clock.</summary>
+    long EndOf(int index) =>
+        StepBefore(index + 1) is { } step ? runs[index + 1].FirstMs - step : runs[index].LastMs + 1;
+
     /// <summary>For each run, what must be added to its times to undo the measured steps after it.</summary>
     long[] Shifts(long timeMs, bool ignoresSkew)
     {
         Dictionary<uint, long> current = [];
-        foreach (var run in runs.Where(run => run.FirstMs <= Horizon(timeMs)))
+        // The reference of an epoch is its last clock that is not known to be wrong.
+        var past = runs.Where(run => run.FirstMs <= Horizon(timeMs)).ToList();
+        var earliest =
+            past is [var first, ..] && first.FirstMs <= nowMs ? first.FirstMs - ImplausibleMs : long.MinValue;
+        foreach (var run in past.Where(run => run.LastMs >= earliest))
             current[run.Epoch] = run.OffsetMs;
         return
         [
@@ -63,10 +112,10 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
             ? runs[index].OffsetMs - runs[index - 1].OffsetMs
             : null;
 
+    bool FollowsSkew(int index) => StepBefore(index) is { } step and not 0 && IsSkew(step);
+
     bool IsNearSkew(long timeMs) =>
-        Enumerable
-            .Range(0, runs.Count)
-            .Any(i => StepBefore(i) is { } step and not 0 && IsSkew(step) && IsSkew((runs[i].FirstMs - timeMs) / 2));
+        Enumerable.Range(0, runs.Count).Any(i => FollowsSkew(i) && Math.Abs(runs[i].FirstMs - timeMs) < NearSkewMs);
 
     List<CorrectedRun> Plausible(long[] shifts, long timeMs)
     {
@@ -136,16 +185,39 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         for (var i = 0; i < runs.Count; i++)
         {
             var run = runs[i];
-            var end = StepBefore(i + 1) is { } step ? runs[i + 1].FirstMs - step : run.LastMs + 1;
-            if (shifts[i] == 0 || timeMs < run.FirstMs || timeMs >= end)
+            if (shifts[i] == 0 || timeMs < run.FirstMs || timeMs >= EndOf(i))
                 continue;
             if (shifts[i] > ImplausibleMs)
                 found.Remove(PositionRange.Of(0));
             found.Add(PositionRange.Of(timeMs < run.LastMs ? positionAt(i, timeMs) : run.LastPosition));
         }
+        foreach (var (from, until, positions) in DoubtfulOutages(shifts))
+            if (from <= timeMs && timeMs < until)
+                found.Add(positions);
         // The clock has skipped this time, and has not come back.
         if (found is [{ Last: 0 }] && runs is [var first, ..] && shifts[0] > 0 && timeMs >= first.FirstMs)
             found[0] = new(0, runs[^1].LastPosition);
+    }
+
+    /// <summary>
+    /// If the clock was set back and an epoch ended before it returned, the apparent outage after that epoch may be the
+    /// time in which its last positions were written.
+    /// </summary>
+    IEnumerable<(long FromMs, long UntilMs, PositionRange Positions)> DoubtfulOutages(long[] shifts)
+    {
+        var end = runs.Count - 1;
+        for (var i = end - 1; i >= 0; i--)
+        {
+            if (StepBefore(i + 1) is not { } step)
+                end = i;
+            else if (step != 0 && shifts[i] < 0 && end < runs.Count - 1)
+            {
+                var last = runs[end].LastMs + shifts[end];
+                var (from, until) = (Math.Max(last, EndOf(i)), last - shifts[i]);
+                if (from < until)
+                    yield return (from, until, new(runs[i].LastPosition, runs[end].LastPosition));
+            }
+        }
     }
 
     readonly record struct CorrectedRun(int Index, long FirstMs, long LastMs);

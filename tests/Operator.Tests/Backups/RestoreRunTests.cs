@@ -246,6 +246,30 @@ public sealed class RestoreRunTests
         Assert.Equal(StoreRestoreStatus.AwaitingConfirmation, run.Status.Phase);
     }
 
+    [Fact]
+    public void An_ambiguous_time_is_rejected_before_the_cluster_is_stopped()
+    {
+        var time = new DateTimeOffset(2026, 11, 23, 9, 0, 0, TimeSpan.Zero);
+        var around = Around();
+        around = around with
+        {
+            Agents = around.Agents.ToDictionary(
+                agent => agent.Key,
+                agent => agent.Value with { Ambiguous = [new(time.AddMinutes(-1), time.AddMinutes(1), 41, 57)] }
+            ),
+        };
+        var spec = new StoreRestoreSpec
+        {
+            ClusterRef = new() { Name = "orders" },
+            Time = "2026-11-23T09:00:00Z",
+        };
+        var status = RestoreRun.Decide(Restore(spec), around, World.Now).Status;
+        Assert.NotEqual(StoreRestoreStatus.AwaitingConfirmation, status.Phase);
+        Assert.Contains(status.Conditions!, condition =>
+            condition.Message.Contains("from 41 to 57", StringComparison.Ordinal)
+        );
+    }
+
     /// <summary>Two moments, and half a day.</summary>
     static RestoreSurroundings WithOlder(RestoreSurroundings around)
     {

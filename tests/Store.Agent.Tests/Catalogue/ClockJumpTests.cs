@@ -39,13 +39,22 @@ public sealed class ClockJumpTests
     public void A_time_gives_the_right_revision_or_names_it_as_a_candidate(int jump, bool isMeasured)
     {
         var backups = Take(jump, isMeasured, RetentionPolicy.Default);
+        var periods = AmbiguousPeriod.Of(backups, DateTimeOffset.UtcNow);
+        Assert.Empty(AmbiguousPeriod.Of(Take(0, false, RetentionPolicy.Default), DateTimeOffset.UtcNow));
         for (var hour = Hours - 60; hour < Hours; hour++)
         {
             var plan = RecoveryPlan.Find(backups, new RecoveryTarget.Time(Time(Start + hour + 0.5)), out var why);
             if (plan is not null)
                 Assert.Equal(hour + 1, plan.Until);
             else
+            {
                 Assert.Contains("is ambiguous", why, StringComparison.Ordinal);
+                // The operator learns of it from the agent's status.
+                var period = Assert.Single(periods, period =>
+                    period.From <= Time(Start + hour + 0.5) && Time(Start + hour + 0.5) <= period.Until
+                );
+                Assert.InRange(hour + 1, period.FirstRevision, period.LastRevision);
+            }
             if (Math.Abs(jump) >= Year && (isMeasured || hour is < JumpAt - 1 or >= ReturnAt))
                 Assert.NotNull(plan);
         }

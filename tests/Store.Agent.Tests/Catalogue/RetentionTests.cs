@@ -87,7 +87,7 @@ public sealed class RetentionTests
             [
                 .. Enumerable.Range(0, 20).Select(i => Full(10 * (i + 1), at: 6 * i)),
                 .. Enumerable.Range(0, 20).Select(i => Delta(10 * (i + 1), 10 * (i + 2), at: 6 * i + 5.9)),
-                .. Enumerable.Range(0, besides).Select(i => Full(195, at: 107 + i)),
+                .. Enumerable.Range(0, besides).Select(i => Full(i == 0 ? 185 : 195, at: 107 + i)),
             ];
         DateTimeOffset Since(RetentionPolicy policy, int besides)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.IO.Compression;
 using Store.Storage;
@@ -23,7 +24,7 @@ sealed class LogFile : LogOutput
 
     /// <summary>For the files that this process has rotated, by the time in their names: when, by the monotonic clock.
     /// After a jump of the wall clock, names show neither their order nor their age.</summary>
-    readonly Dictionary<DateTime, long> rotated = [];
+    readonly ConcurrentDictionary<DateTime, long> rotated = [];
     FileStream file;
     Task tidying = Task.CompletedTask;
 
@@ -132,6 +133,7 @@ sealed class LogFile : LogOutput
         var now = rule.LocalTime ? time.GetLocalNow() : time.GetUtcNow();
         var aside =
             $"{WithoutExtension}-{now.ToString(TimeForm, CultureInfo.InvariantCulture)}{Path.GetExtension(path)}";
+        rotated[TimeOf(aside).GetValueOrDefault()] = time.GetTimestamp();
         // The open file goes along under its new name: where that cannot be, lines go on into the full one. The old
         // name is gone when the new file could not be opened the last time, or when somebody has taken the file away.
         if (File.Exists(path))
@@ -140,13 +142,8 @@ sealed class LogFile : LogOutput
         file = OpenFile();
         full.Dispose();
         // Compressing takes time, and whoever logs must not wait for it.
-        var timestamp = time.GetTimestamp();
         tidying = tidying.ContinueWith(
-            _ =>
-            {
-                rotated[TimeOf(aside).GetValueOrDefault()] = timestamp;
-                Tidy(rule);
-            },
+            _ => Tidy(rule),
             CancellationToken.None,
             TaskContinuationOptions.None,
             TaskScheduler.Default
@@ -165,15 +162,16 @@ sealed class LogFile : LogOutput
                 .Where(f => f.Time is not null)
                 .OrderByDescending(f => (rotated.GetValueOrDefault(f.Time!.Value, long.MinValue), f.Time))
                 .ToArray();
-            foreach (var gone in rotated.Keys.Except(old.Select(f => f.Time!.Value)).ToList())
-                rotated.Remove(gone);
             for (var i = 0; i < old.Length; i++)
             {
                 if (
                     (rule.FilesMax > 0 && i >= rule.FilesMax)
                     || (rule.AgeMax > TimeSpan.Zero && AgeOf(old[i].Time!.Value, rule) > rule.AgeMax)
                 )
+                {
                     File.Delete(old[i].Name);
+                    rotated.TryRemove(old[i].Time!.Value, out _);
+                }
                 else if (rule.Compress && !old[i].Name.EndsWith(Compressed, StringComparison.Ordinal))
                     Compress(old[i].Name);
             }
