@@ -86,8 +86,8 @@ sealed class WallClocks(World world)
             .OfType<TimedRevision>()
             .Distinct()
             .Select(pair =>
-                $"\n  revision {pair.Revision} at {pairs[pair.Revision.Value].TrueMs - Start}: time {pair.TimeMs - Start},"
-                + $" epoch {pair.Epoch}, offset {pair.OffsetMs}"
+                $"\n  revision {pair.Revision} at {pairs[pair.Revision.Value].TrueMs - Start}:"
+                + $" time {pair.TimeMs - Start}, epoch {pair.Epoch}, offset {pair.OffsetMs}"
             );
         return new(
             $"the time {time - Start} ms maps to {string.Join(", ", found)}, but {but}{string.Concat(recorded)}"
