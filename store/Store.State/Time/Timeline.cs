@@ -216,6 +216,9 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
                 var (from, until) = (Math.Max(last, EndOf(i)), last - shifts[i]);
                 if (from < until)
                     yield return (from, until, new(runs[i].LastPosition, runs[end].LastPosition));
+                // By the former clock, the outage only begins here.
+                if (until < runs[end + 1].FirstMs && until <= nowMs)
+                    yield return (until, runs[end + 1].FirstMs, PositionRange.Of(runs[end].LastPosition));
             }
         }
     }
