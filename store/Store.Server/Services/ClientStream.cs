@@ -15,10 +15,10 @@ sealed class ClientStream : IDisposable
 
     ClientStream(
         ServerCallContext context,
+        StreamAuthorization authorization,
         CancellationToken stopping,
         CancellationToken leaderLost,
-        CancellationToken distrusted,
-        StreamAuthorization authorization
+        CancellationToken distrusted
     )
     {
         this.context = context;
@@ -61,10 +61,10 @@ sealed class ClientStream : IDisposable
             throw StatusMapping.ToException(StoreError.MemberRebuilding);
         return new(
             context,
+            access.Streams.Open(),
             lifetime.ApplicationStopping,
             needsLeader ? leaderLoss.Lost : CancellationToken.None,
-            distrusted,
-            access.Streams.Open()
+            distrusted
         );
     }
 

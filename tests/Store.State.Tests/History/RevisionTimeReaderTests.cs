@@ -95,7 +95,11 @@ public sealed class RevisionTimeReaderTests
     public void Backups_carry_times_whole_and_in_parts()
     {
         var machine = History();
-        var until3 = Links(machine, Revision.None, new(3));
+        var earlier = new Machine();
+        earlier.Put("a", "1");
+        Tell(earlier, 10_000);
+        earlier.Put("a", "2");
+        var until3 = Links(earlier, Revision.None, new(3));
         var since = Links(machine, new(3), machine.View.Revision);
         var chain = new BackendChain([until3, since], machine.View.Revision);
         Assert.Equal("2 4 5", Pairs(Restored(chain.Read, new(0, MarkCompacted: false))));
