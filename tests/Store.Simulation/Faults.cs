@@ -41,7 +41,10 @@ sealed class Faults(World world)
     {
         var members = world.Members.Where(member => !member.IsGone).ToList();
         var kinds = Enum.GetValues<Fault>()
-            .Where(kind => kind is not (Fault.None or Fault.All or Fault.OneWay or Fault.WallClock) && world.Options.Faults.HasFlag(kind))
+            .Where(kind =>
+                kind is not (Fault.None or Fault.All or Fault.OneWay or Fault.WallClock)
+                && world.Options.Faults.HasFlag(kind)
+            )
             .ToArray();
         if (kinds.Length == 0)
             return;
