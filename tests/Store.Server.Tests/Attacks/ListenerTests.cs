@@ -14,7 +14,7 @@ public sealed class ListenerTests : IDisposable
     /// <summary>Written a second time: whoever opens something on these two ports, which ask nobody who they are, has
     /// to say so here, too.</summary>
     static readonly string[] OnMetrics = ["/health", "/livez", "/readyz", "/version", "/metrics"],
-        OnPeers = ["/members", "/version", "/health", "/raft/probing", "/downgrade/enabled"];
+        OnPeers = ["/raft/connect", "/members", "/version", "/health", "/raft/probing", "/downgrade/enabled"];
 
     static readonly string[] Elsewhere =
     [
