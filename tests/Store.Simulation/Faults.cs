@@ -76,6 +76,9 @@ sealed class Faults(World world)
                 break;
             case Fault.BitRot when !rotten && !hasLostLog && victim.IsUp && MayRot():
                 hasBitRot = true;
+                // The leader's files are the ones that could spread.
+                if (world.Random.Next(2) == 0)
+                    victim = world.UpMembers.FirstOrDefault(member => member.Replica.IsLeader) ?? victim;
                 var newest = victim.Replica.State.View.Revision.Value;
                 var first = newest - world.Random.Next(40);
                 victim.Disk.BitRot.Corrupt(first, Math.Min(newest, first + world.Random.Next(40)));

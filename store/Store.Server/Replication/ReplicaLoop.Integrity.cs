@@ -100,7 +100,7 @@ public sealed partial class ReplicaLoop
     }
 
     /// <summary>Returns StateCorrupt if the state cannot be read.</summary>
-    async Task<HashResult> HashAsync(StateView view, Revision revision, CancellationToken cancellationToken)
+    static async Task<HashResult> HashAsync(StateView view, Revision revision, CancellationToken cancellationToken)
     {
         try
         {
