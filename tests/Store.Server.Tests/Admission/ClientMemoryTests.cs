@@ -12,7 +12,8 @@ public sealed class ClientMemoryTests
     public void Any_number_of_greedy_clients_leaves_room_for_a_modest_one()
     {
         var greedy = Enumerable.Range(0, 10).Select(_ => Connect(new("greedy"))).ToList();
-        while (greedy.Count(connection => connection.TryAdd(64 << 10, MemoryUse.Request)) > 0) { }
+        for (var turn = 0; turn < 1_000; turn++)
+            _ = greedy[turn % greedy.Count].TryAdd(64 << 10, MemoryUse.Request);
         Assert.InRange(memory.Bytes, 12 * MiB, 15 * MiB);
         Assert.True(Connect(new("modest")).TryAdd(ConnectionMemory.CallBytes, MemoryUse.Lasting));
     }
