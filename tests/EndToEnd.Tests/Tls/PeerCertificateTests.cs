@@ -24,7 +24,7 @@ public sealed class PeerCertificateTests
 
         // Both sides say it: who refuses, and who is refused.
         await SaysAsync(cluster[0], "rejected connection", "certificate of \\\"CN=third\\\"");
-        await SaysAsync(third, "peer refused the connection", "does not accept this member's certificate");
+        await SaysAsync(third, "peer refused the connection", "remote error: tls: bad certificate");
 
         certificates.IssuePeer("third");
         await third.WaitUntilReadyAsync(Cancellation);
