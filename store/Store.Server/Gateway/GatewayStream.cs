@@ -38,7 +38,7 @@ sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, Gatewa
 
         await using var call = InnerCall.Start(http, grpc, method);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
-        var sending = SendAsync(call, requests, first, ended.Token);
+        var sending = SendAsync(http, call, requests, first, ended.Token);
         while (await call.SizeAsync() is { } bytes && await PassAsync(http, call, bytes, sendLine)) { }
         await ended.CancelAsync();
         var status = await sending;
@@ -73,6 +73,7 @@ sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, Gatewa
 
     /// <summary>Whoever sends nonsense ends the stream.</summary>
     static async Task<Status> SendAsync(
+        HttpContext http,
         InnerCall call,
         GatewayRequests requests,
         IMessage? first,
@@ -92,6 +93,8 @@ sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, Gatewa
         }
         catch (IOException exception)
         {
+            // The HTTP framing of the body is broken, so Kestrel must not read another request from the connection.
+            http.Abort();
             call.Abort();
             return new(StatusCode.Cancelled, exception.Message);
         }

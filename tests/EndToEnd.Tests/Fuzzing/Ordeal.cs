@@ -93,6 +93,7 @@ sealed class Ordeal(MemberProcess member)
             .Where(line =>
                 line.Contains("the member cannot go on", StringComparison.Ordinal)
                 || line.Contains("a request failed unexpectedly", StringComparison.Ordinal)
+                || line.Contains("Reading is already in progress", StringComparison.Ordinal)
                 || IsStackTrace(line)
             );
         Assert.True(!failures.Any(), failures.FirstOrDefault());

@@ -27,6 +27,7 @@ sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, Tim
     };
 
     readonly ConcurrentDictionary<string, ILogger> loggers = new(StringComparer.Ordinal);
+    readonly LineRate connectionErrors = new(time);
     readonly Lock gate = new();
     bool disposed;
 
@@ -232,6 +233,16 @@ sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, Tim
         return text.ToString();
     }
 
+    /// <summary>Some malformed input, such as the HPACK index 0, makes Kestrel's own parsers throw. It closes that
+    /// connection and warns. Any client can cause this, so the line has no stack trace and is rate-limited.</summary>
+    void WriteConnectionError(string caller, string message, Exception exception)
+    {
+        if (!connectionErrors.MaySay(out var unsaid))
+            return;
+        KeyValuePair<string, object?>[] fields = [new("error", exception.Message), new("unsaid", unsaid)];
+        Write(caller, LogLevel.Warning, message, fields, exception: null);
+    }
+
     sealed class Logger(LogLines lines, string category) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
@@ -247,7 +258,15 @@ sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, Tim
             Func<TState, Exception?, string> formatter
         )
         {
-            if (IsEnabled(logLevel))
+            if (!IsEnabled(logLevel))
+                return;
+            if (
+                category == "Microsoft.AspNetCore.Server.Kestrel"
+                && logLevel == LogLevel.Warning
+                && exception is not null
+            )
+                lines.WriteConnectionError(category, formatter(state, exception), exception);
+            else
                 lines.Write(
                     eventId.Name is { } name ? $"{category}/{name}" : category,
                     logLevel,
