@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 
 namespace Store.Server;
@@ -36,8 +37,13 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
         catch (Exception exception)
             when (http.RequestAborted.IsCancellationRequested && exception is OperationCanceledException or IOException)
         {
-            // The client is gone. Kestrel would still try to read a next request, in the middle of this one.
-            http.Abort();
+            // The client is gone.
+        }
+        finally
+        {
+            // Kestrel would otherwise read a next request while its read of this body is still open, and fail.
+            if (HttpProtocol.IsHttp11(http.Request.Protocol) && http.RequestAborted.IsCancellationRequested)
+                http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         }
     }
 
