@@ -37,7 +37,7 @@ sealed class BackupCatalog : Parser
             location.Objects[words[0].Length > 0 || content is null ? words[0] : NameOf(content)] = content;
         }
         var found = new BackupCatalogue(location, key: null).ReadAsync("", default).GetAwaiter().GetResult();
-        _ = BackupCatalogue.Orphans(location.ListAsync("", default).GetAwaiter().GetResult(), Start);
+        _ = BackupCatalogue.Orphans(location.ListAsync("", default).GetAwaiter().GetResult());
         foreach (var cluster in found.Backups.GroupBy(backup => backup.Folder))
             Plan([.. cluster]);
     }
