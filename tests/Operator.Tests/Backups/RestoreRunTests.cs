@@ -265,9 +265,7 @@ public sealed class RestoreRunTests
         };
         var status = RestoreRun.Decide(Restore(spec), around, World.Now).Status;
         Assert.NotEqual(StoreRestoreStatus.AwaitingConfirmation, status.Phase);
-        Assert.Contains(status.Conditions!, condition =>
-            condition.Message.Contains("from 41 to 57", StringComparison.Ordinal)
-        );
+        Assert.Contains("from 41 to 57", status.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Two moments, and half a day.</summary>
