@@ -16,6 +16,7 @@ sealed class DiskMonitor(
     ReplicaLoop loop,
     Func<NodeId, bool> isReachable,
     Func<bool> isEngineBusy,
+    Func<StoreSize> size,
     Action defragment,
     TimeProvider time,
     ILogger logger
@@ -27,6 +28,9 @@ sealed class DiskMonitor(
 
     /// <summary>The compacted revision whose space was last reclaimed during the current shortage.</summary>
     Revision? reclaimed;
+
+    /// <summary>The compacted revision before the current shortage.</summary>
+    Revision compactedBefore = loop.View.Compacted;
     Task reclaiming = Task.CompletedTask;
 
     public async Task RunAsync(CancellationToken stopping)
@@ -40,6 +44,8 @@ sealed class DiskMonitor(
                 Measure();
                 if (isLow)
                     await ReclaimAsync(stopping);
+                else
+                    compactedBefore = loop.View.Compacted;
                 if (
                     loop.HasLeader
                     && DiskSpaceRule.ReportOf(loop.Status.Id, isLow, loop.View.Cluster, isReachable) is { } report
@@ -90,13 +96,29 @@ sealed class DiskMonitor(
         await reclaiming;
         if (await loop.AskAsync(static replica => replica.State.IsCompacting).WaitAsync(stopping))
             return;
+        var isFirst = reclaimed is null && compacted == compactedBefore;
         reclaimed = compacted;
+        // Defragmenting releases reserve, which a process that is still filling the disk would take.
+        if (isFirst && !HasGarbage())
+            return;
         reclaiming = Task.Factory.StartNew(
             Defragment,
             stopping,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
         );
+    }
+
+    bool HasGarbage()
+    {
+        try
+        {
+            return size() is var bytes && bytes.AllocatedBytes - bytes.InUseBytes > reserves[0].Layout.ReserveBytes / 2;
+        }
+        catch (ObjectDisposedException)
+        {
+            return false;
+        }
     }
 
     void Defragment()

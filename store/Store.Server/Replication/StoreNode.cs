@@ -259,6 +259,7 @@ public sealed class StoreNode : IAsyncDisposable
             Loop,
             network.IsConnected,
             () => Volatile.Read(ref engine).IsBusy,
+            () => Size,
             GiveSpaceBack,
             time,
             logger

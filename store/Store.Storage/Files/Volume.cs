@@ -8,7 +8,7 @@ namespace Store.Storage;
 /// </summary>
 /// <param name="Directory">The existing directory that was examined.</param>
 /// <param name="Id">Equal for paths on the same file system. Some file systems always report zero.</param>
-/// <param name="FreeBytes">Available to unprivileged users.</param>
+/// <param name="FreeBytes">Available to this process.</param>
 /// <param name="FreeInodes"><see cref="int.MaxValue"/> where the file system has no inode limit.</param>
 /// <param name="IsMemory">A tmpfs: its files count toward the memory limit of the container.</param>
 public readonly record struct Volume(
@@ -42,11 +42,13 @@ public readonly record struct Volume(
             status.Blocks == 0
                 ? long.MaxValue / 2
                 : (long)UInt128.Min((UInt128)blocks * (ulong)status.FragmentBytes, long.MaxValue / 2);
+        // ext4 keeps some blocks for root, and 2 %, at most 16 MiB, for itself.
+        var forRoot = Bytes(status.FreeBlocks) - Math.Min(Bytes(status.Blocks) / 50, 16 << 20);
         return new(
             directory,
             status.Id,
             Bytes(status.Blocks),
-            Bytes(status.AvailableBlocks),
+            Math.Max(Bytes(status.AvailableBlocks), Environment.IsPrivilegedProcess ? forRoot : 0),
             status.Inodes == 0 ? int.MaxValue : (int)Math.Min(status.FreeInodes, int.MaxValue),
             status.Type == TmpfsMagic
         );
