@@ -1,5 +1,3 @@
-using Xunit;
-
 namespace Store.Raft.Tests;
 
 /// <summary>A member that has lost its log and its vote.</summary>
