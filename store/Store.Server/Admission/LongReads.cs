@@ -20,17 +20,25 @@ sealed class LongReads(long bytesMax)
     /// <summary>Pins the newest view for the request. The caller disposes of it before the request ends.</summary>
     public PinnedView Pin(ReplicaLoop loop, HttpContext http)
     {
-        var view = loop.View.Pin();
-        http.Response.RegisterForDispose(Add(view.View.RowsIndexed, view.View.ResidentBytes, http.Abort));
-        return view;
+        PinnedView? view = null;
+        http.Response.RegisterForDispose(Add(PinNewest, http.Abort));
+        return view!;
+
+        (long, long) PinNewest()
+        {
+            view = loop.View.Pin();
+            return (view.View.RowsIndexed, view.View.ResidentBytes);
+        }
     }
 
+    /// <param name="pin">Is called under the lock, so that reads are listed in the order of their versions.</param>
     /// <param name="abort">Is not called once the result has been disposed of.</param>
-    internal IDisposable Add(long changes, long residentBytes, Action abort)
+    internal IDisposable Add(Func<(long Changes, long ResidentBytes)> pin, Action abort)
     {
-        var read = new Read(this, changes, residentBytes, abort);
         lock (gate)
         {
+            var (changes, residentBytes) = pin();
+            var read = new Read(this, changes, residentBytes, abort);
             reads.Add(read);
             while (reads.Count > 2 && reads.Zip(reads.Skip(1), Retained).Sum() > bytesMax)
             {
@@ -39,8 +47,8 @@ sealed class LongReads(long bytesMax)
                 AdmissionMetrics.GivenUp.Add();
                 aborted.Abort();
             }
+            return read;
         }
-        return read;
     }
 
     /// <summary>What the older version does not share with the next. The count of changes restarts with a

@@ -33,5 +33,23 @@ public sealed class LongReadsTests
         Assert.Empty(aborted);
     }
 
-    IDisposable Begin(int number, long changes) => reads.Add(changes, IndexBytes, () => aborted.Add(number));
+    [Fact]
+    public void A_read_that_begins_while_another_pins_its_view_is_listed_after_it()
+    {
+        Begin(0, changes: 0);
+        var later = new Thread(() => Begin(2, changes: 100_001));
+        reads.Add(
+            () =>
+            {
+                later.Start();
+                later.Join(TimeSpan.FromMilliseconds(200));
+                return (100_000, IndexBytes);
+            },
+            () => aborted.Add(1)
+        );
+        later.Join();
+        Assert.Empty(aborted);
+    }
+
+    IDisposable Begin(int number, long changes) => reads.Add(() => (changes, IndexBytes), () => aborted.Add(number));
 }
