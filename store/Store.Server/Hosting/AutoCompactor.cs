@@ -8,18 +8,44 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>
-/// `--auto-compaction-mode`: keeps so much history, by time or by number of revisions. Each member runs
-/// it; only the leader acts.
+/// `--auto-compaction-mode`: keeps so much history, by time or by number of revisions, and less if that does not fit
+/// into memory. Each member runs it; only the leader acts.
 /// </summary>
 sealed class AutoCompactor(ServerOptions options, ReplicaLoop loop, TimeProvider time, ILogger logger)
 {
     static readonly TimeSpan RevisionInterval = TimeSpan.FromMinutes(5);
+    static readonly TimeSpan PressureInterval = TimeSpan.FromMilliseconds(100);
+    static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        if (options.AutoCompactionMode == AutoCompactionMode.Off)
-            return;
+        if (options.AutoCompactionMode != AutoCompactionMode.Off)
+            await Task.WhenAll(KeepRetentionAsync(cancellationToken), RelieveMemoryAsync(cancellationToken));
+    }
+
+    async Task RelieveMemoryAsync(CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(PressureInterval, time);
+        var hasWarned = false;
+        try
+        {
+            while (await timer.WaitForNextTickAsync(cancellationToken))
+            {
+                if (!loop.IsLeader || StatePressure.CompactionTarget(loop.View, options.Memory.State) is not { } target)
+                    continue;
+                if (!hasWarned)
+                    Log.CompactingEarly(logger, options.Memory.State);
+                hasWarned = true;
+                if (!await CompactAsync(target))
+                    await Task.Delay(RetryDelay, time, cancellationToken);
+            }
+        }
+        catch (OperationCanceledException) { }
+    }
+
+    async Task KeepRetentionAsync(CancellationToken cancellationToken)
+    {
         var samples = new RevisionSamples(options.AutoCompactionPeriod);
         var interval = options.AutoCompactionMode == AutoCompactionMode.Revision ? RevisionInterval : samples.Interval;
         samples.Add(loop.View.Revision);

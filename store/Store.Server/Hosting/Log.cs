@@ -125,6 +125,13 @@ static partial class Log
     [LoggerMessage(Level = LogLevel.Information, Message = "starting auto {mode} compaction")]
     public static partial void CompactionStarting(ILogger logger, string mode, long revision);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "compacting early because the history does not fit into memory; raise the memory limit, or lower"
+            + " --auto-compaction-retention"
+    )]
+    public static partial void CompactingEarly(ILogger logger, long stateBytesMax);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "completed auto {mode} compaction")]
     public static partial void CompactionCompleted(ILogger logger, string mode, long revision, string took);
 

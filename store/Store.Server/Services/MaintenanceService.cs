@@ -49,6 +49,9 @@ sealed class MaintenanceService(
             RaftTerm = raft.Term.Value,
             RaftAppliedIndex = view.Applied.Value,
             IsLearner = loop.IsLearner,
+            IsRecovering = raft.Recovery is RecoveryPhase.WaitingForQuorum or RecoveryPhase.CatchingUp,
+            IsRebuilding = loop.IsRebuilding,
+            IsMemoryFull = view.ResidentBytes >= StatePressure.EntriesBytesMax(options.Memory.State),
             StorageVersion = ServerVersion.StorageOf(view.Cluster),
             DowngradeInfo = new()
             {
@@ -64,6 +67,8 @@ sealed class MaintenanceService(
         }
         if (raft.RecoveryText is { } recovery)
             response.Errors.Add(recovery);
+        if (response.IsMemoryFull)
+            response.Errors.Add(StatusMapping.ToStatus(StoreError.StateMemoryFull).Detail);
         response.Alarms.AddRange(loop.Alarms);
         response.Errors.AddRange(response.Alarms.Select(TextOf));
         return new(Answer.Of(response));

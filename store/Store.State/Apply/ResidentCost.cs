@@ -37,4 +37,11 @@ static class ResidentCost
 
     public static long OfKey(in KeyEntry? entry) =>
         entry is { } known ? OfKey(known.KeyBytes, known.Older.Count, known.Change) : 0;
+
+    /// <summary>The part of a key's cost that compaction frees: older revisions, and all of a deleted key.</summary>
+    public static long OfHistory(int keyBytes, int olderRevisions, in KeyChange change) =>
+        OfKey(keyBytes, olderRevisions, change) - OfKey(keyBytes, 0, change);
+
+    public static long OfHistory(in KeyEntry? entry) =>
+        entry is { } known ? OfHistory(known.KeyBytes, known.Older.Count, known.Change) : 0;
 }

@@ -120,8 +120,8 @@ public sealed partial class StateMachine
     internal bool LacksMemoryFor(ReadOnlyMemory<byte> command, long tolerance = 0)
     {
         var free = options.ResidentBytesMax + tolerance - View.ResidentBytes;
-        // The last eighth is reserved for updates: Kubernetes has to update a key before it compacts.
-        if (free > options.ResidentBytesMax / 8 || LoggedCommand.TryRead(command) is not { } decoded)
+        var hasRoom = View.ResidentBytes - tolerance < StatePressure.EntriesBytesMax(options.ResidentBytesMax);
+        if (hasRoom || LoggedCommand.TryRead(command) is not { } decoded)
             return false;
         return new StateGrowth(store).Of(decoded) is var growth
             && (growth == Growth.Entries || (growth == Growth.History && free <= 0));
@@ -262,5 +262,7 @@ public sealed partial class StateMachine
             Crowded = leases.Crowded,
             LiveBytes = quota.LiveBytes,
             ResidentBytes = ResidentCost.Of(store, leases, auth.View),
+            HistoryBytes = store.HistoryBytes,
+            IsCompacting = IsCompacting,
         };
 }

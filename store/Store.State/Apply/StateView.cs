@@ -52,6 +52,12 @@ public sealed partial class StateView
     /// members while they compact.</summary>
     public long ResidentBytes { get; internal init; }
 
+    /// <summary>The part of <see cref="ResidentBytes"/> that compaction can free.</summary>
+    public long HistoryBytes { get; internal init; }
+
+    /// <summary>Rows of compacted revisions are still being deleted.</summary>
+    public bool IsCompacting { get; internal init; }
+
     /// <summary>Bytes that the quota counts: keys, values and what they cost, live and not yet compacted, and
     /// leases.</summary>
     public long LiveBytes { get; internal init; }

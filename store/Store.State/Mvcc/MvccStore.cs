@@ -56,6 +56,9 @@ sealed class MvccStore
     /// <summary>Estimated memory of the index and of the keys' attachments to leases.</summary>
     public long ResidentBytes { get; private set; }
 
+    /// <inheritdoc cref="StateView.HistoryBytes"/>
+    public long HistoryBytes { get; private set; }
+
     public long CachedBytes => Cache.Bytes;
 
     ValueCache Cache => published.Cache;
@@ -161,6 +164,7 @@ sealed class MvccStore
         if (entry.IsGoneAfter(revision))
         {
             ResidentBytes -= ResidentCost.OfKey(entry);
+            HistoryBytes -= ResidentCost.OfHistory(entry);
             index.Remove(key);
             return;
         }
@@ -195,7 +199,7 @@ sealed class MvccStore
         }
         var restored = new RestoredKeys(leases, Compacted, []);
         IndexReader.Walk(index.Root, new([], [0]), long.MinValue, descending: false, ref restored);
-        ResidentBytes = restored.ResidentBytes;
+        (ResidentBytes, HistoryBytes) = (restored.ResidentBytes, restored.HistoryBytes);
         foreach (var key in restored.Compacted)
             Trim(key, Compacted);
     }
@@ -248,6 +252,7 @@ sealed class MvccStore
     void Set(in KeyEntry? old, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
     {
         ResidentBytes += ResidentCost.OfKey(key.Length, older.Count, change) - ResidentCost.OfKey(old);
+        HistoryBytes += ResidentCost.OfHistory(key.Length, older.Count, change) - ResidentCost.OfHistory(old);
         index.Set(key, change, older);
     }
 
@@ -271,9 +276,12 @@ sealed class MvccStore
 
         public long ResidentBytes { get; private set; }
 
+        public long HistoryBytes { get; private set; }
+
         public bool Visit(in KeyEntry entry)
         {
             ResidentBytes += ResidentCost.OfKey(entry);
+            HistoryBytes += ResidentCost.OfHistory(entry);
             if (entry.Change.Lease != 0)
                 leases.Attach(new(entry.Change.Lease), entry.Key);
             if (entry.IsGoneAfter(compacted) || entry.OlderAfter(compacted).Count < entry.Older.Count)

@@ -91,6 +91,7 @@ public sealed class StartupCorruptionTests
         );
         var metrics = await http.GetStringAsync(new Uri($"{monitoring}/metrics"), Token);
         Assert.Contains("log_recovery_phase 1\n", metrics, StringComparison.Ordinal);
+        Assert.True((await victim.StatusAsync(Token)).IsRecovering);
         Assert.True(Directory.Exists(Path.Combine(MemberDirectory(victim), "wal", "quarantine")));
         // Two election timeouts, in which a vote would have elected the member that lacks the write.
         await Task.Delay(TimeSpan.FromSeconds(1), Token);

@@ -101,6 +101,38 @@ public sealed class MemoryBoundTests
         Assert.Equal(StoreError.None, Run(trio, Put("new")));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Early_compaction_keeps_room_for_new_keys_and_half_of_the_history(bool deletes)
+    {
+        const long Limit = 8_000;
+        var machine = new Machine();
+        for (var step = 0; step < 2_000; step++)
+        {
+            machine.Put(deletes ? $"key{step}" : "key");
+            if (deletes)
+                machine.Delete($"key{step}");
+            Assert.InRange(machine.View.ResidentBytes, 0, StatePressure.EntriesBytesMax(Limit) - 1);
+            if (StatePressure.CompactionTarget(machine.View, Limit) is not { } target)
+                continue;
+            machine.Compact(target.Value);
+            Assert.Null(StatePressure.CompactionTarget(machine.View, Limit));
+            while (machine.State.CompactSome(100)) { }
+            Assert.InRange(machine.View.HistoryBytes, Limit / 4, Limit / 2);
+        }
+    }
+
+    [Fact]
+    public void A_state_that_is_full_of_live_keys_keeps_its_history()
+    {
+        var machine = new Machine();
+        for (var key = 0; key < 200; key++)
+            machine.Put($"key{key}");
+        machine.Put("key0");
+        Assert.Null(StatePressure.CompactionTarget(machine.View, limit: machine.View.ResidentBytes));
+    }
+
     [Fact]
     public void A_restart_counts_the_same_resident_bytes()
     {
@@ -119,9 +151,9 @@ public sealed class MemoryBoundTests
                 continue;
             machine.Compact(machine.View.Revision.Value - random.Next(10));
             while (machine.State.CompactSome(100)) { }
-            var before = machine.View.ResidentBytes;
+            var before = (machine.View.ResidentBytes, machine.View.HistoryBytes);
             machine.Reopen();
-            Assert.Equal(before, machine.View.ResidentBytes);
+            Assert.Equal(before, (machine.View.ResidentBytes, machine.View.HistoryBytes));
         }
     }
 
