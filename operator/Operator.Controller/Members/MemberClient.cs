@@ -107,6 +107,9 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
                 )
                 {
                     Alarms = [.. status.Alarms.Select(Read)],
+                    Recovering = status.IsRecovering,
+                    Rebuilding = status.IsRebuilding,
+                    MemoryFull = status.IsMemoryFull,
                     Revision = Math.Max(0, status.Header.Revision),
                     LastLogTerm = Bounded(status.LastLogTerm),
                     LastLogIndex = Bounded(status.LastLogIndex),

@@ -322,7 +322,7 @@ sealed class Observer(
     )
     {
         var best = answers
-            .Where(answer => answer.Report is { Leader: 0, Learner: false })
+            .Where(answer => answer.Report is { Leader: 0, Learner: false, Rebuilding: false })
             .MaxBy(answer => answer.Report!.LogEnd);
         var list = best is null
             ? null

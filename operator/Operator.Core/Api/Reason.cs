@@ -135,6 +135,7 @@ public enum Reason
     LockedOut,
     LoginSecretUnreadable,
     ManualHealing,
+    MemoryFull,
     MountFailed,
     NoSpace,
     NothingToBackUp,

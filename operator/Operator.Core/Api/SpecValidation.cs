@@ -10,6 +10,7 @@ public static class SpecValidation
         ?? Together(
             TlsValidation.Check(cluster),
             BootstrapLatch.Check(cluster),
+            ContainerResources.CheckMemoryLimit(cluster.Spec),
             UpdateWindows.Check(cluster.Spec.Update)
         );
 

@@ -168,8 +168,10 @@ static class RepairRun
             return null;
         var silent = spec.Member is StoreRestoreSpec.Best ? "every member" : spec.Member;
         return Candidates(cluster) is { Count: > 0 } others
-            ? $"{silent} is silent; make another StoreRestore whose member is {string.Join(" or ", others)}"
-            : $"no member of StoreCluster {spec.Cluster} answers; one has to, so that its disk can be gone on with";
+            ? $"{silent} is silent or has lost data; make another StoreRestore whose member is"
+                + $" {string.Join(" or ", others)}"
+            : $"no member of StoreCluster {spec.Cluster} responds with intact data; bring one back, or restore"
+                + " a backup";
     }
 
     /// <summary>Those who answer are enough to elect a leader, and have none: their certificates have expired, for

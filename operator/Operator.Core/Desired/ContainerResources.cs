@@ -41,6 +41,15 @@ public static class ContainerResources
         );
     }
 
+    /// <summary>Null if a member can start with its memory limit. The CRD checks only spec.resources, which
+    /// spec.podTemplate overrides.</summary>
+    internal static string? CheckMemoryLimit(StoreClusterSpec spec) =>
+        OfTemplate(spec, MemberStatefulSet.Store)?.Limits?.TryGetValue(Memory, out var limit) == true
+        && limit?.ToDouble() < new ResourceQuantity(MemberMemoryAttribute.Min).ToDouble()
+            ? $"spec.podTemplate: resources.limits.memory of container {MemberStatefulSet.Store} must be at least"
+                + $" {MemberMemoryAttribute.Min}, the minimum for a member"
+            : null;
+
     /// <summary>Added to every rejection of a pod, because Kubernetes gives the cause only as text.</summary>
     public static string Advice(V1PodSpec pod) =>
         "for a ResourceQuota or LimitRange, set spec.resources"

@@ -44,6 +44,15 @@ public sealed record MemberReport(
     /// <summary>The active alarms of the whole cluster.</summary>
     public IReadOnlyList<Alarm> Alarms { get; init; } = [];
 
+    /// <summary>It has lost log entries, and needs a quorum of intact members to get them back.</summary>
+    public bool Recovering { get; init; }
+
+    /// <summary>Its state is unusable until it has received that of a healthy member.</summary>
+    public bool Rebuilding { get; init; }
+
+    /// <summary>Keys, revisions and leases fill their share of its memory, so it rejects new keys.</summary>
+    public bool MemoryFull { get; init; }
+
     /// <summary>The newest revision that it has given out.</summary>
     public long Revision { get; init; }
 

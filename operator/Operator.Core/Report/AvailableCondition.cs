@@ -17,7 +17,7 @@ static class AvailableCondition
             return new ConditionValue(
                 "True",
                 Reason.QuorumAvailable,
-                StorageCondition.Judge(diagnosis).Reason == Reason.NoSpace
+                StorageCondition.Judge(diagnosis).Reason is Reason.NoSpace or Reason.MemoryFull
                     ? "reads are answered; writes are refused, see StorageHealthy"
                     : "a linearizable read was answered"
             );

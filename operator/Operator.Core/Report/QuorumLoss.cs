@@ -13,18 +13,23 @@ static class QuorumLoss
         var voters = Math.Min(view.Status.Voters ?? int.MaxValue, diagnosis.Members.Count);
         // Who is being added has no vote yet, and perhaps no volume. Who is being removed may have left the list.
         var other = diagnosis.Members.Count > voters ? diagnosis.Find(diagnosis.Operation?.Member) : null;
-        var lost = diagnosis
-            .Members.Where(member => member != other && (member.Loss is not null || member.Claim is null))
-            .ToList();
+        var lost = diagnosis.Members.Where(member => member != other && IsLost(member, voters)).ToList();
         if (lost.Count == 0 || voters - lost.Count >= Numbers.Quorum(voters))
             return null;
         var best = Survivors(diagnosis) is [var first, ..]
             ? $"To go on with what {first.Name} has (status.survivors), and lose what only the others had, run"
                 + $" {Repair(view)} | kubectl create -f - (its status says how to confirm it)"
-            : "No member answers";
+            : "No member with intact data responds";
         return $"{lost.Count} of {voters} members are lost, and nothing can be read or written:"
             + $" {string.Join("; ", lost.Select(Words))}.{MayComeBack(lost)} {best}";
     }
+
+    /// <summary>A member that has lost log entries cannot help to form the quorum that it waits for. Of two voters, the
+    /// other one suffices.</summary>
+    static bool IsLost(MemberHealth member, int voters) =>
+        member.Loss is not null
+        || member.Claim is null
+        || (voters > 2 && member.Report is { Recovering: true, Leader: 0 });
 
     /// <summary>As a command that needs no plugin.</summary>
     static string Repair(ClusterView view) =>
@@ -49,7 +54,8 @@ static class QuorumLoss
             );
     }
 
-    /// <summary>The best first (<see cref="MemberReport.LogEnd"/>).</summary>
+    /// <summary>The members that a repair can continue with, the best first (<see cref="MemberReport.LogEnd"/>). One
+    /// that is corrupt but still serves comes last. One that waits for the data of others is left out.</summary>
     public static IReadOnlyList<SurvivorStatus>? Survivors(Diagnosis diagnosis) =>
         diagnosis.View is { Formed: true, Membership: null, Reports.Count: > 0 } view
         // While one of them follows a leader, the numbers move.
@@ -57,8 +63,9 @@ static class QuorumLoss
             ?
             [
                 .. view
-                    .Reports.Where(report => !report.Value.Learner)
-                    .OrderByDescending(report => report.Value.LogEnd)
+                    .Reports.Where(report => report.Value is { Learner: false, Recovering: false, Rebuilding: false })
+                    .OrderBy(report => report.Value.Alarms.Contains(new(Reason.Corrupt, report.Value.MemberId)))
+                    .ThenByDescending(report => report.Value.LogEnd)
                     .ThenBy(report => report.Key.Number)
                     .Select(report => new SurvivorStatus
                     {
@@ -73,6 +80,7 @@ static class QuorumLoss
 
     static string Words(MemberHealth member) =>
         member.Claim is null ? $"{member.Name} has lost its volume"
-        : member.Loss!.Reason == Reason.NodeLost ? $"{member.Name} may come back: {member.Loss.Message}"
+        : member.Loss is null ? $"{member.Name} has lost log entries, and cannot recover them without a quorum"
+        : member.Loss.Reason == Reason.NodeLost ? $"{member.Name} may come back: {member.Loss.Message}"
         : member.Loss.Message;
 }

@@ -80,7 +80,7 @@ public static class StatusReport
         ready.Reason switch
         {
             Reason.InvalidSpec => "Invalid",
-            Reason.NoSpace => "Full",
+            Reason.NoSpace or Reason.MemoryFull => "Full",
             Reason.Deleting or Reason.RolledBack => ready.Reason.ToString(),
             _ when diagnosis.View.Spec.Paused => "Paused",
             Reason.QuorumLost or Reason.NoQuorum => "Unavailable",

@@ -62,6 +62,13 @@ static class StorageCondition
                     : $"the quota is used up{Used(diagnosis, full)}, so writes are refused."
                         + $" {MakeRoom(diagnosis.View, full)}"
             );
+        if (diagnosis.Members.FirstOrDefault(member => member.Report is { MemoryFull: true }) is { } crowded)
+            return new ConditionValue(
+                "False",
+                Reason.MemoryFull,
+                $"keys, revisions and leases fill the memory of {crowded.Name}, so writes that add to them are"
+                    + " rejected. Raise spec.resources.limits.memory, or delete keys and compact"
+            );
         return diagnosis.View.Reports.Count == 0
             ? new ConditionValue("Unknown", Reason.NotObserved, "no member answers")
             : new ConditionValue("True", Reason.Healthy, "no member has an alarm");

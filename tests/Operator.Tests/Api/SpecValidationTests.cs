@@ -8,6 +8,11 @@ public sealed class SpecValidationTests
     [Theory]
     [InlineData("spec.tls.extraSANs", "tls: { extraSANs: [\"FD00:0::1\"] }")]
     [InlineData("spec.update.windows[0]", "update: { windows: [{ schedule: 0 0 30 2 *, durationSeconds: 60 }] }")]
+    [InlineData(
+        "spec.podTemplate",
+        "{ resources: { limits: { memory: 1Gi } },"
+            + " podTemplate: { spec: { containers: [{ name: store, resources: { limits: { memory: 255Mi } } }] } } }"
+    )]
     public void What_CEL_cannot_check_is_reported_with_its_field(string field, string spec) =>
         Assert.StartsWith(field, SpecValidation.Check(Read(spec)), StringComparison.Ordinal);
 
@@ -23,6 +28,8 @@ public sealed class SpecValidationTests
         "inheritedMetadata: { labels: { example.com/a_B.c: \"\" }, annotations: { Example.com/a: any text! } }"
     )]
     [InlineData("podTemplate: { metadata: { labels: { team: payments } }, spec: { volumes: [{ name: scratch }] } }")]
+    [InlineData("podTemplate: { spec: { containers: [{ name: store, resources: { limits: { memory: 256Mi } } }] } }")]
+    [InlineData("podTemplate: { spec: { containers: [{ name: log, resources: { limits: { memory: 64Mi } } }] } }")]
     public void A_spec_that_is_fine_is_accepted(string spec) => Assert.Null(SpecValidation.Check(Read(spec)));
 
     [Fact]

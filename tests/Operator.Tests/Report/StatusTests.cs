@@ -223,6 +223,61 @@ public sealed class StatusTests
     }
 
     [Fact]
+    public void Members_that_wait_for_data_are_no_survivors_and_corrupt_ones_come_last()
+    {
+        var status = WithReports(new World().Formed(5).View() with { Membership = null }, report =>
+            report with
+            {
+                Leader = 0,
+                LastLogIndex = 100 - report.MemberId,
+                Recovering = report.MemberId == 1,
+                Rebuilding = report.MemberId == 2,
+                Alarms = [new(Reason.Corrupt, 3)],
+            }
+        );
+        Assert.Equal(["orders-4", "orders-5", "orders-3"], status.Survivors!.Select(survivor => survivor.Name));
+    }
+
+    [Fact]
+    public void A_lost_member_and_a_recovering_one_are_a_lost_quorum_that_can_be_repaired()
+    {
+        var view = new World().Formed(3).View();
+        var status = WithReports(
+            view with
+            {
+                Membership = null,
+                Claims = [.. view.Claims.Where(claim => claim.Metadata.Name != new MemberName("orders", 1).Claim)],
+                Reports = view.Reports.Where(pair => pair.Key.Number != 1).ToDictionary(),
+            },
+            report => report with { Leader = 0, Recovering = report.MemberId == 2 }
+        );
+        Assert.Equal("QuorumLost", Of(status, "Available").Reason);
+        Assert.Contains("orders-2 has lost log entries", Of(status, "Available").Message, StringComparison.Ordinal);
+        Assert.Equal("orders-3", Assert.Single(status.Survivors!).Name);
+    }
+
+    [Fact]
+    public void Full_memory_is_reported_with_the_field_to_raise()
+    {
+        var status = WithReports(new World().Formed(3).View(), report =>
+            report with
+            {
+                MemoryFull = report.MemberId == 2,
+            }
+        );
+        var storage = Of(status, "StorageHealthy");
+        Assert.Equal(("False", "MemoryFull"), (storage.Status, storage.Reason));
+        Assert.Matches("orders-2.*limits.memory", storage.Message);
+    }
+
+    static StoreClusterStatus WithReports(ClusterView view, Func<MemberReport, MemberReport> change)
+    {
+        var reports = view.Reports.ToDictionary(pair => pair.Key, pair => change(pair.Value));
+        var diagnosis = Diagnosis.Of(view with { Reports = reports });
+        return StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
+    }
+
+    [Fact]
     public void A_pod_without_a_node_says_why()
     {
         var status = Report(
