@@ -91,7 +91,6 @@ public sealed class StartupCorruptionTests
         );
         var metrics = await http.GetStringAsync(new Uri($"{monitoring}/metrics"), Token);
         Assert.Contains("log_recovery_phase 1\n", metrics, StringComparison.Ordinal);
-        Assert.True((await victim.StatusAsync(Token)).IsRecovering);
         Assert.True(Directory.Exists(Path.Combine(MemberDirectory(victim), "wal", "quarantine")));
         // Two election timeouts, in which a vote would have elected the member that lacks the write.
         await Task.Delay(TimeSpan.FromSeconds(1), Token);
@@ -103,6 +102,25 @@ public sealed class StartupCorruptionTests
             var range = await new KV.KVClient(member.Channel).RangeAsync(new() { Key = key }, cancellationToken: Token);
             Assert.Single(range.Kvs);
         }
+    }
+
+    /// <summary>The operator must not count this member towards a quorum.</summary>
+    [Fact]
+    public async Task A_member_that_cannot_recover_its_log_says_so_in_its_status()
+    {
+        string[] flags = [.. Fast, "--experimental-wait-cluster-ready-timeout=100ms"];
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, flags);
+        var (lost, victim, intact) = (cluster[0], cluster[1], cluster[2]);
+        await victim.StopAsync();
+        lost.Kill();
+        Directory.Delete(Path.Combine(MemberDirectory(victim), "wal"), recursive: true);
+        var logged = victim.Log().Length;
+        victim.Start();
+        await LoggedAsync(victim, "ready to serve client requests", logged);
+        using var channel = victim.NewChannel();
+        var status = await new Maintenance.MaintenanceClient(channel).StatusAsync(new(), cancellationToken: Token);
+        Assert.True(status.IsRecovering);
+        Assert.False((await intact.StatusAsync(Token)).IsRecovering);
     }
 
     [Fact]
