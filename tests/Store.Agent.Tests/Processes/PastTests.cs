@@ -186,7 +186,6 @@ public sealed class PastTests : IAsyncLifetime
         await using var agent = StartAgent("--user=agent", $"--password-file={PasswordFile("agent")}");
         await WriteAsync(agent);
         await AddUsersAsync();
-        Assert.Equal("two\n", await RunAsync("show", "/c/b", "--at=4", "--user=root:root"));
         foreach (
             var command in new string[][]
             {
@@ -216,8 +215,6 @@ public sealed class PastTests : IAsyncLifetime
             root,
             cancellationToken: Token
         );
-        // The agent has reconnected with its password.
-        Assert.Equal("two\n", await RunAsync("show", "/c/b", "--at=4", "--user=root:root"));
         Assert.DoesNotContain("two", await RunAsync("history", "/c/", "--user=eve:eve"), StringComparison.Ordinal);
         string[][] commands =
         [
@@ -256,6 +253,19 @@ public sealed class PastTests : IAsyncLifetime
                 await users.UserGrantRoleAsync(new() { User = name, Role = role }, cancellationToken: Token);
         }
         await users.AuthEnableAsync(new(), cancellationToken: Token);
+        await UntilRootReadsBackupsAsync();
+    }
+
+    /// <summary>Enabling authentication ends the agent's calls, and it reconnects with its password.</summary>
+    async Task UntilRootReadsBackupsAsync()
+    {
+        var output = "";
+        for (var attempt = 0; attempt < 300 && output == ""; attempt++)
+        {
+            await Task.Delay(100, Token);
+            output = (await StoreAsync("show", "/c/b", "--at=4", "--user=root:root")).Output;
+        }
+        Assert.Equal("two\n", output);
     }
 
     async Task<Metadata> LoginAsync(string name)
