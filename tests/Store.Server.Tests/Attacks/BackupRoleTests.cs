@@ -188,8 +188,9 @@ public sealed class BackupRoleTests : IAsyncLifetime
             cancellationToken: Token
         );
         unread.ForEach(call => call.Dispose());
-        await DeniedAsync(() => snapshot.ResponseStream.MoveNext(Token));
-        await DeniedAsync(() => copy.ResponseStream.MoveNext(Token));
+        const string Revoked = "etcdserver: users or roles have changed; open the stream again";
+        await RefusedAsync(StatusCode.Unavailable, Revoked, () => snapshot.ResponseStream.MoveNext(Token));
+        await RefusedAsync(StatusCode.Unavailable, Revoked, () => copy.ResponseStream.MoveNext(Token));
     }
 
     [Fact]

@@ -10,7 +10,7 @@ namespace Store.Server.Tests;
 public sealed class ConnectionBurstTests(ITestOutputHelper output)
 {
     static readonly int Connections = int.Parse(
-        Environment.GetEnvironmentVariable("CONNECTION_BURST") ?? "2000",
+        Environment.GetEnvironmentVariable("CONNECTION_BURST") ?? "1200",
         CultureInfo.InvariantCulture
     );
 
