@@ -21,15 +21,15 @@ public static class StorageFaults
         {
             StorageException storage => storage.ExitCode,
             StateFormatException => ExitCode.DataIncompatible,
-            RocksException rocks => OfRocksStatus(rocks.Message),
+            RocksException rocks => IsUnreadable(rocks.Message) ? ExitCode.DataCorrupt : OfRocksStatus(rocks.Message),
             UnauthorizedAccessException => ExitCode.PermissionDenied,
             // On Linux, HResult is the errno.
             IOException => OfErrno(exception.HResult),
             _ => ExitCode.Failure,
         };
 
-    /// <summary>Whether the disk fails to return stored data. Unlike <see cref="Classify"/> this includes a read that
-    /// ends with EIO: a bad sector is repaired by the same rebuild as a flipped bit.</summary>
+    /// <summary>Whether the disk fails to return stored data. This includes a read that ends with EIO: a bad
+    /// sector is repaired by the same rebuild as a flipped bit.</summary>
     internal static bool IsUnreadable(Exception exception) =>
         exception switch
         {

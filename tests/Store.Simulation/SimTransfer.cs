@@ -66,8 +66,11 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
             receiver.Replica.Status.Term > leadership.Term && world.Options.Bug != Bug.SnapshotOutlivesTerm;
         if (hasTermEnded || !receiving.Hears(sending, isReached, world.Schedule.Now))
             CloseReceiver();
-        else
-            receiver.Incoming ??= this;
+        else if (receiver.Incoming is null)
+        {
+            receiver.Incoming = this;
+            receiver.Do(() => receiver.Replica.ReportReceiveStarted());
+        }
     }
 
     void StepSender(bool isReached)
@@ -118,8 +121,10 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
     void CloseReceiver()
     {
         receiving.Close();
-        if (receiver.Incoming == this)
-            receiver.Incoming = null;
+        if (receiver.Incoming != this)
+            return;
+        receiver.Incoming = null;
+        receiver.Do(() => receiver.Replica.ReportReceiveEnded());
     }
 
     void CloseSender(bool delivered)

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 using Store.Raft;
 using Store.State;
 using Store.Storage;
@@ -22,6 +23,9 @@ namespace Store.Server;
 sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, TimeProvider time, ILogger logger)
     : IDisposable
 {
+    /// <summary>The sender retries as soon as the connection closes, and flushes its state for every attempt.</summary>
+    static readonly TimeSpan DiskFullPause = TimeSpan.FromSeconds(1);
+
     readonly Lock gate = new();
     readonly SemaphoreSlim oneAtATime = new(1, 1);
     ReceivedSnapshot? waiting;
@@ -53,6 +57,8 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
                 throw;
             // The sender sees the connection close and tries again.
             Log.SnapshotNotReceived(logger, from.ToString(), reason);
+            if (e is StorageException { ExitCode: ExitCode.DiskFull })
+                await Task.Delay(DiskFullPause, time, cancellationToken);
         }
     }
 
@@ -68,6 +74,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
             await oneAtATime.WaitAsync(channel.Aborted);
             try
             {
+                loop.Post(static replica => replica.ReportReceiveStarted());
                 var received = await store.ReceiveAsync(PiecesAsync(from, frames), channel.Aborted);
                 // A complete snapshot is valid in every term.
                 await arrived.CancelAsync();
@@ -78,6 +85,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
             }
             finally
             {
+                loop.Post(static replica => replica.ReportReceiveEnded());
                 oneAtATime.Release();
             }
         }

@@ -14,6 +14,13 @@ static partial class Log
     public static partial void StateRebuilding(ILogger logger);
 
     [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "the rebuild did not complete and will be retried; until then only requests that need the corrupt"
+            + " data fail. Check the free space of this member and the log of the leader"
+    )]
+    public static partial void RebuildPostponed(ILogger logger);
+
+    [LoggerMessage(
         Level = LogLevel.Error,
         Message = "the state is corrupt and no healthy member is available to rebuild it from; only requests that need"
             + " the corrupt data fail. Bring back a healthy member, restore a backup, or run store salvage"

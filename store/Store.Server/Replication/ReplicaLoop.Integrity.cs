@@ -193,6 +193,8 @@ public sealed partial class ReplicaLoop
             Log.StateHealthy(logger);
         else if (condition == StateCondition.Rebuilding)
             Log.StateRebuilding(logger);
+        else if (condition == StateCondition.Degraded && before == StateCondition.Rebuilding)
+            Log.RebuildPostponed(logger);
         // The callbacks run on the thread pool. The source is not disposed: streams may still hold its token.
         if (condition is StateCondition.Rebuilding or StateCondition.Halted)
             _ = Interlocked.Exchange(ref distrusted, new()).CancelAsync();

@@ -61,6 +61,8 @@ public sealed partial class Replica
                 if (!IsLeader || comparison?.Index != answer.Index)
                     return true;
                 comparison.Tell(answer.From, answer.Hash);
+                if (!ReportsCorruption(answer.From))
+                    respondedIntact.Add(answer.From);
                 Judge(comparison);
                 return true;
             case Message.StateRequest request when request.To == self:
@@ -85,14 +87,17 @@ public sealed partial class Replica
         }
     }
 
+    /// <summary>Corrupt files do not affect the running hash, so a degraded member can break a tie. Its report precedes
+    /// the response, which would otherwise clear its alarm.</summary>
     void Answer(Message.HashQuestion question)
     {
-        if (IsStateCorrupt)
-            return;
         if (!MayApply || question.Index > state.Applied)
             unanswered = question;
         else if (state.HashAt(question.Index) is { } hash)
+        {
+            ReportCorruption();
             integrityMessages.Add(new Message.HashAnswer(self, question.From, raft.CurrentTerm, question.Index, hash));
+        }
     }
 
     /// <summary>After each apply, and when the state was replaced.</summary>
@@ -141,11 +146,11 @@ public sealed partial class Replica
             return true;
         if (
             comparison is null
-            || others.TrueForAll(member => comparison.HasTold(member) || ReportsCorruption(member))
+            || others.TrueForAll(member => comparison.HasTold(member) || (!disputed && ReportsCorruption(member)))
             || now - comparisonStartTick > options.Ticks(ComparisonMillisecondsMax)
         )
             Begin();
-        foreach (var member in others.Where(member => !comparison!.HasTold(member)))
+        foreach (var member in others.Where(member => !comparison!.HasTold(member) || corrupted.Contains(member)))
         {
             integrityMessages.Add(new Message.HashQuestion(self, member, raft.CurrentTerm, comparison!.Index));
         }

@@ -32,6 +32,9 @@ public sealed partial class Replica
 
     readonly Dictionary<NodeId, (long Tick, CorruptionKind Kind)> corruptionReports = [];
 
+    /// <summary>Members that responded to a hash comparison with no valid report, and have sent none since.</summary>
+    readonly HashSet<NodeId> respondedIntact = [];
+
     /// <summary>Members that a content comparison found diverged, until the log has their alarm. None stands for the
     /// alarm that stops the whole cluster.</summary>
     readonly SortedSet<NodeId> findings = [];
@@ -135,7 +138,10 @@ public sealed partial class Replica
         if (diverged.Contains(self) && now >= rebuildAgainTick && !IsLeader && restoring is null)
             untrusted = true;
         FollowCorruption();
-        if (rebuilding || !IsStateCorrupt)
+        ExpireAttempt();
+        if (!IsStateCorrupt)
+            ResetAttempts();
+        if (rebuilding || !IsStateCorrupt || ExpectsReplacement)
             lastRepairableTick = now;
         if (now >= nextReportTick && (IsStateCorrupt || findings.Count > 0))
         {
@@ -153,10 +159,10 @@ public sealed partial class Replica
         if (restoring is not null)
             return;
         var wasRebuilding = rebuilding;
-        rebuilding = untrusted || (IsStateCorrupt && ExpectsReplacement);
+        rebuilding = untrusted || (IsStateCorrupt && ExpectsReplacement && !IsRebuildPaused);
         if (!rebuilding || wasRebuilding)
             return;
-        nextStateRequestTick = now;
+        (nextStateRequestTick, attemptStartTick) = (now, now);
         FailWaitingRequests();
     }
 
@@ -230,7 +236,10 @@ public sealed partial class Replica
         if (!raft.Status.Config.Contains(report.From))
             return;
         if (report.Kind != CorruptionKind.Diverged)
+        {
             corruptionReports[report.From] = (now, report.Kind);
+            respondedIntact.Remove(report.From);
+        }
         else if (MayApply)
             RaiseDivergence(report.Member);
     }
@@ -246,7 +255,7 @@ public sealed partial class Replica
     bool IsKnownCorrupt(NodeId member) => ReportsCorruption(member) || state.View.Cluster.Corrupted.Contains(member);
 
     /// <summary>On the leader. An agreeing hash cannot clear an alarm for corrupt files, since bit rot does not change
-    /// the running hash. A member that responds at all does: it stays silent while its files are corrupt.</summary>
+    /// the running hash. A response without a report does. Silence does not: the member may be down.</summary>
     void ProposeCorruptionAlarms()
     {
         var cluster = state.View.Cluster;
@@ -255,7 +264,7 @@ public sealed partial class Replica
         foreach (var member in cluster.Members.Keys)
         {
             var isCorrupt = ReportsCorruption(member);
-            var responds = member == self || comparison?.HasTold(member) == true;
+            var responds = member == self || (comparison?.HasTold(member) == true && respondedIntact.Contains(member));
             if (isCorrupt ? cluster.HasCorruptAlarm(member) : !(responds && cluster.Corrupted.Contains(member)))
                 continue;
             var verdict = new Divergence
@@ -310,6 +319,7 @@ public sealed partial class Replica
         (rebuilding, untrusted, halted) = (false, false, false);
         (diverged, verdictIndex, comparison) = (state.View.Cluster.Diverged, state.Applied, null);
         findings.Remove(self);
+        ResetAttempts();
         rebuildAgainTick = now + options.Ticks(RebuildAgainMilliseconds);
         FollowVerdicts();
         FollowCorruption();

@@ -6,8 +6,8 @@ public enum StateCondition
 {
     Healthy,
 
-    /// <summary>Files are corrupt and no healthy leader can replace them yet. The member applies entries and serves
-    /// every request that does not need the corrupt data.</summary>
+    /// <summary>Files are corrupt and there is no healthy leader or the last rebuild attempt has failed. The member
+    /// applies entries and serves every request that does not need the corrupt data.</summary>
     Degraded,
 
     /// <summary>Like <see cref="Degraded"/>, but the next entry needs corrupt data. Only serializable reads are served.

@@ -47,7 +47,7 @@ static class CheckedText
     {
         if (!Disk.Exists(path))
             return null;
-        var text = Disk.Try(path, "cannot be read", () => File.ReadAllText(path));
+        var text = Disk.TryRead(path, () => File.ReadAllText(path));
         var end = text.LastIndexOf(CrcName, StringComparison.Ordinal);
         if (end < 0 || text[end..] != $"{CrcName} {Crc(text[..end])}\n")
             throw new StorageException(ExitCode.DataCorrupt, $"{path}: the file is corrupt (CRC mismatch)");

@@ -69,17 +69,31 @@ static class SavedPieces
             yield break;
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, Disk.CallBytesMax);
         var (header, crc) = (new byte[HeaderBytes], 0U);
-        while (file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false) == HeaderBytes)
+        while (TryFill(file, header))
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(header);
             if (length < 0 || length > file.Length - file.Position)
                 yield break;
             var piece = GC.AllocateUninitializedArray<byte>(length);
-            file.ReadExactly(piece);
+            if (!TryFill(file, piece))
+                yield break;
             crc = Crc32C.Compute(salt: crc, piece);
             if (crc != BinaryPrimitives.ReadUInt32LittleEndian(header.AsSpan(4)))
                 yield break;
             yield return piece;
+        }
+    }
+
+    /// <summary>A bad sector ends the pieces, as a checksum mismatch does.</summary>
+    static bool TryFill(FileStream file, byte[] buffer)
+    {
+        try
+        {
+            return file.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false) == buffer.Length;
+        }
+        catch (IOException e) when (StorageFaults.IsUnreadable(e))
+        {
+            return false;
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Store.Protocol;
 
 namespace Store.Storage;
 
@@ -78,6 +79,19 @@ static class Disk
             operation();
             return 0;
         });
+
+    /// <summary>Reads a file of a member. EIO means a bad sector, and counts as corruption.</summary>
+    internal static T TryRead<T>(string path, Func<T> read)
+    {
+        try
+        {
+            return Try(path, "cannot be read", read);
+        }
+        catch (StorageException e) when (e.InnerException is IOException { HResult: LibC.InputOutputError } cause)
+        {
+            throw new StorageException(ExitCode.DataCorrupt, e.Message, cause) { IsCorruption = true };
+        }
+    }
 
     /// <summary>Puts the file in place as a whole: a crash leaves the old content or the new one.</summary>
     internal static void WriteAtomically(string path, ReadOnlyMemory<byte> content)

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using Store.Protocol;
 using Store.Raft;
 using Store.State;
 
@@ -8,7 +9,8 @@ namespace Store.Storage;
 
 /// <summary>Takes the pieces of one snapshot and writes them to a folder. Nothing is believed: order, names, sizes and
 /// checksums are verified.</summary>
-sealed class SnapshotReceiver(string folder) : IDisposable
+/// <param name="freeBytes">How many more bytes may be written. Null for no limit.</param>
+sealed class SnapshotReceiver(string folder, Func<long>? freeBytes = null) : IDisposable
 {
     /// <summary>Synced as it comes in, so that the log's syncs do not have to wait for a pile of somebody else's
     /// pages.</summary>
@@ -89,6 +91,19 @@ sealed class SnapshotReceiver(string folder) : IDisposable
         Disk.CreateFolder(folder);
         foreach (var path in kept.Keys.Where(name => !names.Contains(name)).Select(name => Path.Combine(folder, name)))
             Disk.Try(path, "cannot be deleted", () => File.Delete(path));
+        RequireSpace();
+    }
+
+    /// <summary>Writing until the disk is full would take the space that the log and the current state need.</summary>
+    void RequireSpace()
+    {
+        var needed = expected.Sum(part => (decimal)part.SizeBytes - kept.GetValueOrDefault(part.Name).SizeBytes);
+        if (freeBytes?.Invoke() is { } free && needed > free)
+            throw new StorageException(
+                ExitCode.DiskFull,
+                $"{folder}: the snapshot does not fit on the disk: it needs {needed} bytes, and {free} are available;"
+                    + " free space or grow the volume"
+            );
     }
 
     SafeFileHandle OpenPart()

@@ -64,7 +64,7 @@ public sealed class SnapshotStore
 
     /// <summary>
     /// Writes the pieces of a <see cref="SnapshotSender"/> to disk. Throws <see cref="StorageException"/> when they are
-    /// not all there and intact; nothing is left behind then.
+    /// not all there and intact, or do not fit on the disk; nothing is left behind then.
     /// </summary>
     public async Task<ReceivedSnapshot> ReceiveAsync(
         IAsyncEnumerable<ReadOnlyMemory<byte>> pieces,
@@ -72,7 +72,7 @@ public sealed class SnapshotStore
     )
     {
         var folder = folders.NewEngine();
-        using var receiver = new SnapshotReceiver(folder);
+        using var receiver = new SnapshotReceiver(folder, FreeBytes);
         await foreach (var piece in pieces.WithCancellation(cancellationToken))
             receiver.Take(piece.Span);
         if (receiver.Completed is not { } metadata)
@@ -82,6 +82,9 @@ public sealed class SnapshotStore
         receiver.IsHandedOver = true;
         return new(folder, metadata);
     }
+
+    /// <summary>The reserve is not for snapshots, except for one that is no larger than what a start writes.</summary>
+    long FreeBytes() => Math.Max(reserve?.Measure().Bytes ?? long.MaxValue, DiskReserve.StartupBytes);
 
     /// <summary>
     /// Verifies every file of a received state against the checksums that were computed when it was first written, and

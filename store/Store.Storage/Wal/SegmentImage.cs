@@ -41,8 +41,7 @@ sealed unsafe class SegmentImage : IDisposable
         var image = new SegmentImage(path, header);
         try
         {
-            Disk.Try(path, "cannot be read", () => image.Fill());
-            return image;
+            return Disk.TryRead(path, image.Fill);
         }
         catch
         {
@@ -51,7 +50,7 @@ sealed unsafe class SegmentImage : IDisposable
         }
     }
 
-    void Fill()
+    SegmentImage Fill()
     {
         using var file = File.OpenHandle(Path);
         var piece = new byte[PieceBytes];
@@ -68,12 +67,13 @@ sealed unsafe class SegmentImage : IDisposable
             }
             at += read;
         }
+        return this;
     }
 
     internal static SegmentHeader ReadHeader(string path)
     {
         var sector = new byte[Frame.Sector];
-        var (read, size) = Disk.Try(path, "cannot be read", () =>
+        var (read, size) = Disk.TryRead(path, () =>
         {
             using var file = File.OpenHandle(path);
             return (RandomAccess.Read(file, sector, 0), RandomAccess.GetLength(file));

@@ -1,3 +1,4 @@
+using Store.Raft;
 using Xunit;
 using static Store.State.Tests.ReplicaTrio;
 
@@ -37,6 +38,7 @@ public sealed class RebuildTests
         var corrupt = trio.Leader;
         trio.EngineOf(corrupt).IsCorrupt = true;
         Assert.True(corrupt.IsStateInDoubt);
+        corrupt.ReportReceiveStarted();
         trio.Tick(200);
         Assert.NotSame(corrupt, trio.Leader);
         Assert.Equal(StateCondition.Rebuilding, corrupt.Condition);
@@ -96,6 +98,100 @@ public sealed class RebuildTests
         Assert.Equal(StateCondition.Halted, trio.Leader.Condition);
         Assert.Equal(StoreError.StateCorrupt, trio.ReplyTo(2).Error);
         Assert.Equal(StoreError.StateCorrupt, trio.ReadAnswer(3));
+    }
+
+    [Fact]
+    public void A_member_that_gets_no_snapshot_applies_again_and_retries_later()
+    {
+        var trio = new ReplicaTrio();
+        var corrupt = Rebuilding(trio);
+        trio.Leader.Propose(Put(1, "k"));
+        TickUntil(trio, () => corrupt.Condition == StateCondition.Degraded);
+        Assert.Equal(trio.Leader.State.Applied, corrupt.State.Applied);
+
+        trio.NeedSnapshots.Clear();
+        TickUntil(trio, () => trio.NeedSnapshots.Count > 0);
+        Assert.Equal(StateCondition.Rebuilding, corrupt.Condition);
+    }
+
+    [Fact]
+    public void Failed_transfers_are_retried_after_growing_pauses_in_which_the_member_serves()
+    {
+        var trio = new ReplicaTrio();
+        var corrupt = Rebuilding(trio);
+        foreach (var pauseTicks in new[] { 20, 40, 80, 160 })
+        {
+            corrupt.ReportReceiveStarted();
+            corrupt.ReportReceiveEnded();
+            corrupt.Propose(Put((ulong)pauseTicks, $"k{pauseTicks}"));
+            trio.Tick(pauseTicks - 1);
+            Assert.Equal(StoreError.None, trio.ReplyTo((ulong)pauseTicks).Error);
+            Assert.True(corrupt is { Condition: StateCondition.Degraded, IsUnrepairable: false });
+            Assert.Equal([corrupt.Status.Id], trio.Leader.State.View.Cluster.Corrupted);
+            trio.Tick();
+            Assert.Equal(StateCondition.Rebuilding, corrupt.Condition);
+        }
+    }
+
+    [Fact]
+    public void A_member_without_a_trusted_state_never_resumes()
+    {
+        var trio = new ReplicaTrio();
+        var lost = trio.Follower;
+        lost.ReportStateLost();
+        lost.ReportReceiveEnded();
+        for (var i = 0; i < 200; i++, trio.Tick())
+            Assert.Equal(StateCondition.Rebuilding, lost.Condition);
+    }
+
+    [Fact]
+    public void A_corrupt_member_breaks_the_tie_between_the_other_two()
+    {
+        var trio = new ReplicaTrio();
+        var (leader, corrupt) = (trio.Leader, Rebuilding(trio).Status.Id);
+        var diverged = trio.Ids.Single(id => id != leader.Status.Id && id != corrupt);
+        trio.Alter = message =>
+            message is Message.HashAnswer answer && answer.From == diverged ? answer with { Hash = 1 } : message;
+        leader.Propose(Put(1, "k"));
+        TickUntil(trio, () => leader.IsStateInDoubt);
+
+        TickUntil(trio, () => !leader.IsStateInDoubt);
+        Assert.Equal([diverged], leader.State.View.Cluster.Diverged);
+        Assert.Equal([corrupt], leader.State.View.Cluster.Corrupted);
+    }
+
+    [Fact]
+    public void A_degraded_member_that_responds_and_then_goes_down_keeps_its_alarm()
+    {
+        var trio = new ReplicaTrio(5);
+        trio.Cut(trio.Follower);
+        var corrupt = Rebuilding(trio);
+        var responded = false;
+        trio.Alter = message =>
+        {
+            responded |= message is Message.HashAnswer && message.From == corrupt.Status.Id;
+            return message;
+        };
+        TickUntil(trio, () => responded);
+        trio.Cut(corrupt);
+        trio.Tick(150);
+        Assert.Equal([corrupt.Status.Id], trio.Leader.State.View.Cluster.Corrupted);
+    }
+
+    static Replica Rebuilding(ReplicaTrio trio)
+    {
+        var corrupt = trio.Follower;
+        trio.EngineOf(corrupt).IsCorrupt = true;
+        trio.Tick(10);
+        Assert.Equal(StateCondition.Rebuilding, corrupt.Condition);
+        return corrupt;
+    }
+
+    static void TickUntil(ReplicaTrio trio, Func<bool> condition)
+    {
+        for (var i = 0; i < 300 && !condition(); i++)
+            trio.Tick();
+        Assert.True(condition());
     }
 
     static ReplicaTrio CorruptSingleMember()

@@ -47,7 +47,11 @@ sealed class ReplicaTrio
                 start,
                 StateMachine.Open(
                     engines[id] = new(),
-                    own.State with { QuotaBytes = quotaBytes, ValueCacheBytes = valueCacheBytes }
+                    own.State with
+                    {
+                        QuotaBytes = quotaBytes,
+                        ValueCacheBytes = valueCacheBytes,
+                    }
                 ),
                 new Random((int)id.Value)
             );
@@ -77,6 +81,9 @@ sealed class ReplicaTrio
 
     /// <summary>Members that have asked for a flush of their engine. None is done.</summary>
     public HashSet<NodeId> NeedFlush { get; } = [];
+
+    /// <summary>Applied to every message before it is delivered.</summary>
+    public Func<Message, Message> Alter { get; set; } = message => message;
 
     public static ReplicaOptions Options(NodeId id) =>
         new()
@@ -143,7 +150,7 @@ sealed class ReplicaTrio
         foreach (var message in effects.Send)
         {
             if (!cut.Contains(id) && !cut.Contains(message.To) && replicas.TryGetValue(message.To, out var to))
-                to.Receive(message);
+                to.Receive(Alter(message));
         }
         replies.AddRange(effects.Replies);
         reads.AddRange(effects.Reads);

@@ -62,6 +62,19 @@ public sealed class SnapshotTests : IDisposable
         );
 
     [Fact]
+    public void A_snapshot_that_does_not_fit_is_rejected_before_anything_is_written()
+    {
+        var bytes = outgoing.Files.Sum(file => file.SizeBytes);
+        using var tooSmall = new SnapshotReceiver(folder["small"], () => bytes - 1);
+        var failure = Assert.Throws<StorageException>(() => tooSmall.Take(Pieces()[0]));
+        Assert.Equal(Protocol.ExitCode.DiskFull, failure.ExitCode);
+
+        using var sufficient = new SnapshotReceiver(folder["sufficient"], () => bytes);
+        Pieces().ForEach(piece => sufficient.Take(piece));
+        Assert.NotNull(sufficient.Completed);
+    }
+
+    [Fact]
     public async Task A_received_snapshot_holds_the_same_rows()
     {
         using var received = await Receive(Pieces());
