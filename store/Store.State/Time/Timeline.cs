@@ -210,16 +210,34 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         {
             if (StepBefore(i + 1) is not { } step)
                 end = i;
-            else if (step != 0 && shifts[i] < 0 && end < runs.Count - 1)
+            else if (step != 0 && shifts[i] < 0)
             {
-                var last = runs[end].LastMs + shifts[end];
-                var (from, until) = (Math.Max(last, EndOf(i)), last - shifts[i]);
-                if (from < until)
-                    yield return (from, until, new(runs[i].LastPosition, runs[end].LastPosition));
-                // By the former clock, the outage only begins here.
-                if (until < runs[end + 1].FirstMs && until <= nowMs)
-                    yield return (until, runs[end + 1].FirstMs, PositionRange.Of(runs[end].LastPosition));
+                foreach (var outage in OutagesAfterSetback(shifts, i, end))
+                    yield return outage;
             }
+        }
+    }
+
+    /// <summary>The clock may have stayed behind over several epochs, so the end of each is considered.</summary>
+    IEnumerable<(long FromMs, long UntilMs, PositionRange Positions)> OutagesAfterSetback(
+        long[] shifts,
+        int before,
+        int epochEnd
+    )
+    {
+        for (var end = epochEnd; end < runs.Count - 1; end++)
+        {
+            var last = runs[end].LastMs + shifts[end];
+            if (end > epochEnd && last >= EndOf(before))
+                yield break;
+            if (StepBefore(end + 1) is not null)
+                continue;
+            var (from, until) = (Math.Max(last, EndOf(before)), last - shifts[before]);
+            if (from < until)
+                yield return (from, until, new(runs[before].LastPosition, runs[end].LastPosition));
+            // By the former clock, the outage only begins here.
+            if (until < runs[end + 1].FirstMs && until <= nowMs)
+                yield return (until, runs[end + 1].FirstMs, PositionRange.Of(runs[end].LastPosition));
         }
     }
 
