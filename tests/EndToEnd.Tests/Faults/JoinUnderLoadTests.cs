@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
 using LocalCluster;
@@ -40,7 +41,7 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
         Assert.Single(SnapshotsBegun(seed));
     }
 
-    /// <summary>The smallest budget keeps 16 MiB of log for the member, and 100 MB are written.</summary>
+    /// <summary>The smallest budget keeps 10 MiB of log for the member, and 100 MB are written.</summary>
     [Fact]
     public async Task One_snapshot_is_enough_also_when_more_is_written_meanwhile_than_the_log_may_keep()
     {
@@ -53,9 +54,17 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
         var received = Path.Combine(learner.DataDirectory, "member/state/engine-00000002");
         while (!Directory.Exists(received) && learner.IsRunning)
             await Task.Delay(1, Cancellation);
-        learner.Pause();
-        await WriteAsync(seed, () => written < KeysBefore + 2_000);
-        learner.Resume();
+        // The sender abandons a receiver that is silent for five seconds, so the learner runs between short pauses.
+        while (written < KeysBefore + 2_000)
+        {
+            learner.Pause();
+            var paused = Stopwatch.StartNew();
+            await WriteAsync(seed, () => written < KeysBefore + 2_000 && paused.Elapsed < TimeSpan.FromSeconds(1.5));
+            var ranLongEnough = learner.Cpu() + TimeSpan.FromMilliseconds(50);
+            learner.Resume();
+            while (learner.Cpu() < ranLongEnough)
+                await Task.Delay(10, Cancellation);
+        }
         await PromoteAsync(seed, id);
 
         Assert.Single(SnapshotsBegun(seed));

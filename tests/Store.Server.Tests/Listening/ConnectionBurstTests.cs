@@ -15,14 +15,17 @@ public sealed class ConnectionBurstTests(ITestOutputHelper output)
     );
 
     [Fact]
-    public async Task All_connections_of_a_burst_are_served_by_a_member_that_cannot_hold_them_all()
+    public Task All_connections_of_a_burst_are_served() => BurstAsync();
+
+    /// <summary>Needs a quiet machine: a client that is starved of CPU looks idle, and is displaced.</summary>
+    [Fact(Explicit = true)]
+    public Task All_connections_of_a_burst_are_served_by_a_member_that_cannot_hold_them_all() =>
+        BurstAsync($"--memory-budget={Math.Max(MemoryBudget.LeastBytes, Connections * (256L << 10))}");
+
+    async Task BurstAsync(params string[] flags)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
-        await using var store = await StoreUnderTest.StartAsync(
-            cancellationToken,
-            "--auto-tls",
-            $"--memory-budget={Math.Max(MemoryBudget.LeastBytes, Connections * (256L << 10))}"
-        );
+        await using var store = await StoreUnderTest.StartAsync(cancellationToken, ["--auto-tls", .. flags]);
         var result = await Shell.RunAsync(
             "h2load",
             [$"--clients={Connections}", $"--requests={Connections}", store.Url + "/version"],

@@ -210,10 +210,12 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
     /// <summary>A clock sweep. A source never displaces one that has fewer connections.</summary>
     ConnectionSlot? FindIdle(int ownCount)
     {
+        // During a burst, a client is busy with its other handshakes before it sends its first request.
+        var idleAfter = IdleAfter + ReadDeadline.PerConnection * (waiting.Count - 1);
         for (var i = Math.Min(SweptMax, sweep.Count); i > 0; i--)
         {
             var next = sweep.First!;
-            if (next.Value.Use.IsIdleFor(IdleAfter) && open.CountOf(next.Value.Source) >= ownCount)
+            if (next.Value.Use.IsIdleFor(idleAfter) && open.CountOf(next.Value.Source) >= ownCount)
                 return next.Value;
             sweep.Remove(next);
             sweep.AddLast(next);

@@ -13,7 +13,8 @@ sealed class ReadDeadline : IDisposable
     /// <summary>However many other connections there are.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromSeconds(60);
 
-    static readonly TimeSpan PerConnection = TimeSpan.FromMilliseconds(5);
+    /// <summary>What a slow client needs for each of its other connections.</summary>
+    public static readonly TimeSpan PerConnection = TimeSpan.FromMilliseconds(5);
 
     readonly ITimer timer;
     volatile bool hasPassed;
