@@ -119,7 +119,7 @@ static partial class Log
     );
 
     [LoggerMessage(Level = LogLevel.Error, Message = "a request failed unexpectedly")]
-    public static partial void RequestFailed(ILogger logger, string method, Exception exception);
+    public static partial void RequestFailed(ILogger logger, string method, int unsaid, Exception exception);
 
     /// <param name="mode">"periodic" or "revision".</param>
     [LoggerMessage(Level = LogLevel.Information, Message = "starting auto {mode} compaction")]

@@ -6,13 +6,16 @@ namespace Store.Server;
 
 static class FailedRequests
 {
+    static readonly LineRate Lines = new(TimeProvider.System);
+
     /// <summary>The status for a handler that has thrown. Corruption is an expected outcome, which the engine has
     /// logged once. Anything else is a bug, and is logged with its stack trace.</summary>
     public static Status StatusOf(Exception exception, string method, ReplicaLoop loop, ILogger logger)
     {
         if (exception is EngineException { IsCorruption: true })
             return StatusMapping.ToStatus(loop.CorruptReadError);
-        Log.RequestFailed(logger, method, exception);
+        if (Lines.MaySay(out var unsaid))
+            Log.RequestFailed(logger, method, unsaid, exception);
         return new(StatusCode.Unknown, exception.Message);
     }
 }

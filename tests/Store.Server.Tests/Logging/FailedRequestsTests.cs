@@ -1,0 +1,41 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Logging;
+using Xunit;
+
+namespace Store.Server.Tests;
+
+public sealed class FailedRequestsTests
+{
+    [Fact]
+    public void A_request_that_keeps_failing_cannot_flood_the_log()
+    {
+        var (logger, start) = (new CountingLogger(), Stopwatch.GetTimestamp());
+
+        for (var i = 0; i < 10 * LineRate.LinesMax; i++)
+            FailedRequests.StatusOf(new InvalidOperationException(), "Put", loop: null!, logger);
+
+        Assert.InRange(
+            logger.Lines,
+            1,
+            LineRate.LinesMax + (int)(Stopwatch.GetElapsedTime(start) / LineRate.Period) + 1
+        );
+    }
+
+    sealed class CountingLogger : ILogger
+    {
+        public int Lines { get; private set; }
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => Lines++;
+    }
+}
