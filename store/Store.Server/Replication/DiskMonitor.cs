@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
 using Store.Storage;
@@ -46,15 +47,15 @@ sealed class DiskMonitor(
                     await ReclaimAsync(stopping);
                 else
                     compactedBefore = loop.View.Compacted;
-                if (
-                    loop.HasLeader
-                    && DiskSpaceRule.ReportOf(loop.Status.Id, isLow, loop.View.Cluster, isReachable) is { } report
-                )
+                if (loop.HasLeader && NextReport() is { } report)
                     await loop.ProposeAsync(new() { DiskSpace = report }, stopping).WaitAsync(stopping);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested) { }
     }
+
+    DiskSpace? NextReport() =>
+        DiskSpaceRule.ReportOf(loop.Status.Id, isLow, loop.IsLeader, loop.View.Cluster, isReachable);
 
     void Measure()
     {

@@ -209,6 +209,9 @@ sealed class CommandRunner(
                 answer.Alarms.Add(new AlarmMember { MemberID = member.Value, Alarm = type });
                 break;
             case AlarmRequest.Types.AlarmAction.Deactivate when cluster.Clear(member, type):
+                // Writes are never rejected without an alarm. The leader raises it again if the cause remains.
+                if (type == AlarmType.Nospace && cluster.View.Disks.GetValueOrDefault(member) == DiskLevel.Full)
+                    cluster.SetDisk(member, DiskLevel.Low);
                 answer.Alarms.Add(new AlarmMember { MemberID = member.Value, Alarm = type });
                 break;
         }

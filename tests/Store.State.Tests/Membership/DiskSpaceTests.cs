@@ -30,7 +30,7 @@ public sealed class DiskSpaceTests
         Assert.Equal((StoreError.None, StoreError.None), (machine.Delete("old").Error, machine.Compact(3).Error));
 
         Assert.Equal(DiskLevel.Sufficient, Report(1, isLow: false));
-        Assert.Equal(DiskLevel.Low, Report(2, isLow: true));
+        Assert.Equal(DiskLevel.Low, Report(3, isLow: false, isLeader: true));
         Assert.Equal(StoreError.None, machine.Put("a").Error);
     }
 
@@ -39,7 +39,28 @@ public sealed class DiskSpaceTests
         Assert.Equal(DiskLevel.Full, Report(1, isLow: true, unreachable: 3));
 
     [Fact]
-    public void Neither_the_quota_nor_a_disarm_lifts_the_alarm_of_a_full_disk()
+    public void The_leader_lifts_the_alarm_of_a_member_that_went_down_while_it_was_full()
+    {
+        Report(1, isLow: true, unreachable: 3);
+
+        Assert.Equal(DiskLevel.Low, Report(2, isLow: false, unreachable: 1, isLeader: true));
+        Assert.Equal(StoreError.None, machine.Put("a").Error);
+        Assert.Empty(machine.View.Cluster.Alarms);
+    }
+
+    [Fact]
+    public void A_follower_with_fewer_connections_does_not_contradict_the_leader()
+    {
+        Report(1, isLow: true, unreachable: 3);
+        Assert.Equal(DiskLevel.Low, Report(2, isLow: false, isLeader: true));
+
+        Assert.Null(Report(1, isLow: true, unreachable: 3));
+        Assert.Null(Report(2, isLow: false, isLeader: true));
+        Assert.Equal(DiskLevel.Full, Report(2, isLow: false, unreachable: 3, isLeader: true));
+    }
+
+    [Fact]
+    public void The_quota_does_not_lift_the_alarm_of_a_full_disk_and_a_disarm_only_until_the_next_report()
     {
         machine.Run(
             new()
@@ -62,8 +83,8 @@ public sealed class DiskSpaceTests
                 },
             }
         );
-        Assert.Equal(StoreError.NoSpace, machine.Put("a").Error);
-        Assert.Equal(DiskLevel.Full, Report(1, isLow: true, unreachable: 3));
+        Assert.Equal(StoreError.None, machine.Put("a").Error);
+        Assert.Equal(DiskLevel.Full, Report(1, isLow: true, unreachable: 3, isLeader: true));
         Assert.True(machine.View.Cluster.IsFull);
     }
 
@@ -77,9 +98,11 @@ public sealed class DiskSpaceTests
         Assert.Equal(StoreError.None, machine.Put("a").Error);
     }
 
-    DiskLevel? Report(ulong member, bool isLow, ulong unreachable = 0)
+    DiskLevel? Report(ulong member, bool isLow, ulong unreachable = 0, bool isLeader = false)
     {
-        var report = DiskSpaceRule.ReportOf(new(member), isLow, machine.View.Cluster, id => id.Value != unreachable);
+        var report = DiskSpaceRule.ReportOf(new(member), isLow, isLeader, machine.View.Cluster, id =>
+            id.Value != unreachable && id.Value != member
+        );
         if (report is not null)
             machine.Run(new() { DiskSpace = report });
         return report?.Level;
