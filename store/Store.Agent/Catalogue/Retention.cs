@@ -29,15 +29,19 @@ public static class Retention
     )
     {
         var originals = RetentionClock.Redate(backups, fullInterval);
-        return [.. ExpiredByTime(originals.Keys, policy).Select(backup => originals[backup])];
+        // A long gap may also be a real outage. The backups on its two sides then belong to different days and weeks.
+        var byCalendar = DailyAndWeekly(FullsOf(backups), policy).ToHashSet();
+        return
+        [
+            .. ExpiredByTime(originals.Keys, policy)
+                .Select(backup => originals[backup])
+                .Where(backup => !byCalendar.Contains(backup)),
+        ];
     }
 
     static IReadOnlyList<Manifest> ExpiredByTime(IReadOnlyCollection<Manifest> backups, RetentionPolicy policy)
     {
-        var fulls = backups
-            .Where(backup => backup.IsFull)
-            .OrderByDescending(backup => (backup.Time, backup.Id))
-            .ToList();
+        var fulls = FullsOf(backups);
         if (fulls.Count == 0)
             return [];
         var continuous = Hourly(fulls, policy.Hourly)
@@ -47,15 +51,20 @@ public static class Retention
         var first = continuous.MinBy(full => full.Time)!;
         var kept = continuous
             .Concat(LinksOf(backups).Where(full => full.Time > first.Time))
-            // One a day also where every moment is kept: what is restored is not to begin weeks before.
-            .Concat(
-                Newest(fulls, Math.Max(policy.Daily, policy.EveryMomentDays), time => time.Ticks / TimeSpan.TicksPerDay)
-            )
-            // Day 0 of the calendar was a Monday.
-            .Concat(Newest(fulls, policy.Weekly, time => time.Ticks / TimeSpan.TicksPerDay / 7))
+            .Concat(DailyAndWeekly(fulls, policy))
             .ToHashSet();
         return [.. backups.Where(backup => backup.IsFull ? !kept.Contains(backup) : IsBefore(backup, first))];
     }
+
+    /// <summary>Newest first.</summary>
+    static List<Manifest> FullsOf(IEnumerable<Manifest> backups) =>
+        [.. backups.Where(backup => backup.IsFull).OrderByDescending(backup => (backup.Time, backup.Id))];
+
+    /// <summary>Days on which every revision is kept also keep a full backup, so that restores stay short.</summary>
+    static IEnumerable<Manifest> DailyAndWeekly(List<Manifest> fulls, RetentionPolicy policy) =>
+        Newest(fulls, Math.Max(policy.Daily, policy.EveryMomentDays), time => time.Ticks / TimeSpan.TicksPerDay)
+            // Day 0 of the calendar was a Monday.
+            .Concat(Newest(fulls, policy.Weekly, time => time.Ticks / TimeSpan.TicksPerDay / 7));
 
     /// <summary>An incremental backup that leads beyond the first full backup is needed by all that follow.</summary>
     static bool IsBefore(Manifest delta, Manifest first) =>

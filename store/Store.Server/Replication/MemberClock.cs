@@ -5,7 +5,9 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>Reads the wall clock together with the monotonic clock, and logs steps of the wall clock.</summary>
-sealed partial class MemberClock(TimeProvider time, ILogger logger)
+/// <param name="sinceBoot">The monotonic clock. It must keep running while the machine is suspended, unlike the
+/// timestamps of <paramref name="time"/>: otherwise a suspend would be recorded as a step.</param>
+sealed partial class MemberClock(TimeProvider time, Func<TimeSpan> sinceBoot, ILogger logger)
 {
     /// <summary>The monotonic clock is shared by all processes of a boot, so steps are measured across
     /// restarts.</summary>
@@ -16,7 +18,7 @@ sealed partial class MemberClock(TimeProvider time, ILogger logger)
 
     /// <summary>May be called on any thread.</summary>
     public ClockReading Read() =>
-        new(time.GetUtcNow().ToUnixTimeMilliseconds(), (long)time.GetElapsedTime(0).TotalMilliseconds, BootId);
+        new(time.GetUtcNow().ToUnixTimeMilliseconds(), (long)sinceBoot().TotalMilliseconds, BootId);
 
     /// <summary>Called on the consensus thread.</summary>
     public ClockReading ReadForTick()

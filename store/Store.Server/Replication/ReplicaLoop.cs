@@ -71,7 +71,7 @@ public sealed partial class ReplicaLoop : IDisposable
         inbox = new(options.QueuedRequestsMax, options.QueuedBytesMax);
         ticks = new(time, options.TickInterval);
         steps = new(time);
-        clock = new(time, logger);
+        clock = new(time, KernelClocks.SinceBoot, logger);
         slowApplies = new(time);
         withheld = new(time, WithheldPause);
         lateness = new(time, options, logger);

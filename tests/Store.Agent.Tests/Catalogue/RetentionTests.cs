@@ -21,6 +21,21 @@ public sealed class RetentionTests
         Assert.Equal("28 56 72 76 80 82 83 84", Kept(new(0, Hourly: 3, Daily: 4, Weekly: 3, FullMin: 1), fulls));
     }
 
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(0, 2)]
+    public void The_last_backup_before_a_long_outage_keeps_its_own_day_and_week(int daily, int weekly) =>
+        Assert.Equal(
+            "2 4",
+            Kept(
+                new(0, Hourly: 1, daily, weekly, FullMin: 1),
+                Full(1, at: 0),
+                Full(2, at: 6),
+                Full(3, at: 20 * 24),
+                Full(4, at: 20 * 24 + 6)
+            )
+        );
+
     [Fact]
     public void Revisions_stay_from_the_oldest_hourly_one_on() =>
         Assert.Equal(

@@ -1,0 +1,33 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace Store.Server.Tests;
+
+public sealed class MemberClockTests
+{
+    [Fact]
+    public void A_suspend_is_elapsed_time_and_not_a_step_of_the_wall_clock()
+    {
+        var time = new SuspendedTime();
+        var clock = new MemberClock(time, () => time.Suspended, NullLogger.Instance);
+        var before = clock.ReadForTick();
+
+        time.Suspended = TimeSpan.FromHours(8);
+
+        var after = clock.ReadForTick();
+        Assert.Equal(after.WallMs - before.WallMs, after.MonotonicMs - before.MonotonicMs);
+    }
+
+    [Fact]
+    public void The_time_since_boot_is_never_behind_the_clock_that_stops_during_a_suspend() =>
+        Assert.True(TimeProvider.System.GetElapsedTime(0) <= KernelClocks.SinceBoot() + TimeSpan.FromMilliseconds(1));
+
+    sealed class SuspendedTime : TimeProvider
+    {
+        public TimeSpan Suspended { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch + Suspended;
+
+        public override long GetTimestamp() => 0;
+    }
+}
