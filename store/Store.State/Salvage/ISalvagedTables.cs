@@ -27,6 +27,8 @@ public sealed record UnreadableRange(Table Table, byte[]? From, byte[]? To, ulon
         (From is null || From.AsSpan().SequenceCompareTo(end) < 0)
         && (To is null || To.AsSpan().SequenceCompareTo(from) >= 0);
 
+    internal bool IsWithin(byte[] prefix) => From.AsSpan().StartsWith(prefix) && To.AsSpan().StartsWith(prefix);
+
     internal RowId FirstRow => From is null ? RowId.None : RowOf(From);
 
     internal RowId LastRow => To is null ? new(new(long.MaxValue), 0) : RowOf(To);

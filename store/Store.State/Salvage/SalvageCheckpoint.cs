@@ -64,12 +64,16 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateNumbers Numbers, ul
         var lacksFile = hasData && !Meta().Any(row => row.Key.AsSpan().StartsWith(MetaKeys.Members));
         bool IsLost(params byte[][] kinds) =>
             lacksFile || kinds.Any(kind => ranges.Exists(range => range.Overlaps(kind, MetaKeys.EndOf(kind))));
-        return (IsLost(MetaKeys.Leases) ? State.LostMetadata.Leases : State.LostMetadata.None)
-            | (
-                IsLost(MetaKeys.Auth, MetaKeys.Users, MetaKeys.Roles)
-                    ? State.LostMetadata.Authentication
-                    : State.LostMetadata.None
-            );
+        var lost = State.LostMetadata.None;
+        if (IsLost(MetaKeys.Leases))
+            lost |= State.LostMetadata.Leases;
+        if (IsLost(MetaKeys.Auth, MetaKeys.Users, MetaKeys.Roles))
+            lost |= State.LostMetadata.Authentication;
+        // Every kind of row counts, including future ones, unless it is reported above or no command depends on it.
+        byte[][] exempt = [MetaKeys.Leases, MetaKeys.Users, MetaKeys.Roles, MetaKeys.Times];
+        if (lacksFile || ranges.Exists(range => !exempt.Any(range.IsWithin)))
+            lost |= State.LostMetadata.Other;
+        return lost;
     }
 
     /// <summary>The engine resets old sequences to zero; the checkpoint's position among the writes is then

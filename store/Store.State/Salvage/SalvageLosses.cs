@@ -36,4 +36,7 @@ public enum LostMetadata
     None = 0,
     Leases = 1,
     Authentication = 2,
+
+    /// <summary>Any other rows that may decide the outcome of a command, such as alarms and disk levels.</summary>
+    Other = 4,
 }

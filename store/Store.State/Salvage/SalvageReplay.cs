@@ -7,7 +7,7 @@ namespace Store.State;
 /// <summary>
 /// Applies log entries to a state that may be incomplete, and tracks which keys cannot be trusted. Once something
 /// unknown is missing, a conditional or failing command may have had another outcome originally, so its keys become
-/// unverified. An unconditional write verifies its keys again.
+/// unverified. An unconditional write verifies its keys again, unless lost metadata may have rejected it originally.
 /// </summary>
 sealed class SalvageReplay(StateMachine state, RowSurvey survey)
 {
@@ -34,7 +34,7 @@ sealed class SalvageReplay(StateMachine state, RowSurvey survey)
             return;
         // The history before lost rows counts as compacted here, although it originally was not.
         IsExact &= error != StoreError.Compacted && !writes.Compares.Exists(ReadsLostValue);
-        if (error == StoreError.None && !writes.IsConditional)
+        if (error == StoreError.None && !writes.IsConditional && survey.Metadata == LostMetadata.None)
             writes.Ranges.ForEach(Verify);
         else if (!IsExact)
             Unverified.UnionWith(KeysOf(writes, before).Concat(KeysOf(writes, State.View)));

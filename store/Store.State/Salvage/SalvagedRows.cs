@@ -13,7 +13,11 @@ sealed class SalvagedRows(IKeyValueEngine engine)
     {
         var numbers = survey.Checkpoint.Numbers;
         foreach (var (key, value) in survey.Checkpoint.Meta())
-            Put(Table.Meta, key, value);
+        {
+            // Such a row may be outdated, and would then reject writes that were acknowledged.
+            if (!survey.Metadata.HasFlag(LostMetadata.Other) || !RejectsWrites(key, value))
+                Put(Table.Meta, key, value);
+        }
         foreach (var (id, row) in survey.Checkpoint.Rows())
         {
             if (!survey.Resurrected.Contains(ByteString.CopyFrom(Row.Fields(row).Key)))
@@ -51,6 +55,10 @@ sealed class SalvagedRows(IKeyValueEngine engine)
         if (users.Any())
             Put(Table.Meta, MetaKeys.Auth, AuthTable.Encode(AuthView.Initial with { Enabled = hasRoot }));
     }
+
+    /// <summary>An alarm with a value concerns only the state of one member.</summary>
+    static bool RejectsWrites(ReadOnlySpan<byte> key, byte[] value) =>
+        key.StartsWith(MetaKeys.Disks) || (key.StartsWith(MetaKeys.Alarms) && value.Length == 0);
 
     static StateNumbers CompactedTo(StateNumbers numbers, Revision revision) =>
         numbers with

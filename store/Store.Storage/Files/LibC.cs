@@ -83,6 +83,13 @@ static partial class LibC
     [LibraryImport("libc", EntryPoint = "umask")]
     internal static partial int Mask(int mask);
 
+    /// <summary>PATH_MAX.</summary>
+    internal const int PathBytesMax = 4096;
+
+    /// <summary>Returns zero on failure. The buffer must have <see cref="PathBytesMax"/> bytes.</summary>
+    [LibraryImport("libc", EntryPoint = "realpath", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial nint RealPath(string path, [Out] byte[] resolved);
+
     /// <summary>MFD_CLOEXEC.</summary>
     internal const uint CloseOnExecute = 1;
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Store.Protocol;
 using Store.Raft;
 using Store.State;
@@ -88,12 +89,23 @@ public sealed class DirectorySalvage : IDisposable
             DataDirectory.RequireOurs(source);
         if (DataDirectory.IsLocked(source))
             throw new StorageException(ExitCode.DataLocked, $"{source}: a member is using it; stop the member first");
-        if (IsWithin(output, source) || IsWithin(output, wal))
+        // Each of these may be a symbolic link to another volume.
+        string[] originals = [source, wal, Path.Combine(source, "member"), Path.Combine(source, "member", "state")];
+        if (originals.Any(original => IsWithin(Resolve(output), Resolve(original))))
             throw new StorageException($"{output}: --output-dir must be outside the original, which is never changed");
     }
 
     static bool IsWithin(string path, string directory) =>
         (path + "/").StartsWith(Path.TrimEndingDirectorySeparator(directory) + "/", StringComparison.Ordinal);
+
+    /// <summary>Follows the symbolic links in the part of an absolute path that exists.</summary>
+    static string Resolve(string path)
+    {
+        var resolved = new byte[LibC.PathBytesMax];
+        if (LibC.RealPath(path, resolved) != 0)
+            return Encoding.UTF8.GetString(resolved, 0, Array.IndexOf(resolved, (byte)0));
+        return Path.GetDirectoryName(path) is { } parent ? Path.Join(Resolve(parent), Path.GetFileName(path)) : path;
+    }
 
     void Recover(string walDirectory, bool quarantine)
     {

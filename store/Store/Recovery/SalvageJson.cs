@@ -62,6 +62,7 @@ static class SalvageJson
             ["keys"] = Array(losses.LostKeys, Key),
             ["leases"] = losses.Metadata.HasFlag(LostMetadata.Leases),
             ["auth"] = losses.Metadata.HasFlag(LostMetadata.Authentication),
+            ["otherMetadata"] = losses.Metadata.HasFlag(LostMetadata.Other),
         };
 
     static JsonObject Directory(string path, DataOwner? owner) =>

@@ -73,6 +73,8 @@ sealed record SalvageReport(
             yield return $"possibly leases; keys whose lease is lost expire after {RestoreOptions.LostLeaseSeconds} s";
         if (Losses.Metadata.HasFlag(LostMetadata.Authentication))
             yield return "possibly users, roles, and whether authentication is enabled; check before clients connect";
+        if (Losses.Metadata.HasFlag(LostMetadata.Other))
+            yield return "possibly alarms and other metadata; writes that the cluster rejected may have been applied";
         foreach (var line in Listed(Losses.LostKeys, "lost their newest value and were omitted"))
             yield return line;
     }

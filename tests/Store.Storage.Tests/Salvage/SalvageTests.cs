@@ -97,7 +97,7 @@ public sealed class SalvageTests : IDisposable
 
         var losses = Salvage(member);
 
-        Assert.Equal(LostMetadata.Leases | LostMetadata.Authentication, losses.Metadata);
+        Assert.Equal(LostMetadata.Leases | LostMetadata.Authentication | LostMetadata.Other, losses.Metadata);
         Assert.True(Assert.Single(losses.Entries).AfterRevision > Revision.Initial);
         Assert.NotEmpty(losses.Revisions);
     }
@@ -115,6 +115,21 @@ public sealed class SalvageTests : IDisposable
         Assert.NotEmpty(losses.LostKeys);
         Assert.Empty(losses.UnverifiedKeys);
         Assert.All(losses.Revisions, lost => Assert.True(lost.AreKeysKnown));
+    }
+
+    [Theory]
+    [InlineData("source", "link/new/deeper")]
+    [InlineData("link", "source/new")]
+    [InlineData("source", "empty")]
+    public void An_output_that_a_symbolic_link_places_in_the_original_is_rejected(string source, string output)
+    {
+        Directory.CreateDirectory(Path.Combine(Source, "member", "empty"));
+        Directory.CreateSymbolicLink(folder["link"], "source");
+        Directory.CreateSymbolicLink(folder["empty"], "link/member/empty");
+
+        var error = Assert.Throws<StorageException>(() => DirectorySalvage.Read(folder[source], null, folder[output]));
+
+        Assert.Contains("must be outside the original", error.Message, StringComparison.Ordinal);
     }
 
     public void Dispose() => folder.Dispose();
