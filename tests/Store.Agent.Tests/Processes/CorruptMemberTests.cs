@@ -1,0 +1,58 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Grpc.Core;
+using LocalCluster;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+
+namespace Store.Agent.Tests;
+
+/// <summary>The agent copies from a member whose SST file has a corrupt block.</summary>
+public sealed class CorruptMemberTests
+{
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public async Task A_full_or_incremental_copy_fails_at_a_corrupt_block(long afterRevision)
+    {
+        await using var cluster = LoopbackCluster.Create(Product.Store, 1);
+        var member = cluster[0];
+        member.Start("--scrub-interval=0s", "--memory-budget=256MiB");
+        await member.WaitUntilReadyAsync(Cancellation);
+        await FillAsync(member);
+        CorruptLargestTable(member);
+
+        using var client = new MemberClient(new(new(member.ClientUrl), null, null, null, null, null));
+        var failure = await Assert.ThrowsAsync<BackupException>(async () =>
+        {
+            using var copy = await client.CopyAsync(afterRevision, afterRevision == 0, false, 0, Cancellation);
+            await copy!.ReadAsync(Cancellation).CountAsync(Cancellation);
+        });
+        Assert.Equal(StatusCode.DataLoss, Assert.IsType<RpcException>(failure.InnerException).StatusCode);
+    }
+
+    /// <summary>Writes more than the newest changes, which are copied from memory, and flushes.</summary>
+    static async Task FillAsync(MemberProcess member)
+    {
+        for (var i = 0; i < 40; i++)
+        {
+            var value = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(150_000));
+            await new KV.KVClient(member.Channel).PutAsync(
+                new() { Key = ByteString.CopyFromUtf8($"k{i}"), Value = value },
+                cancellationToken: Cancellation
+            );
+        }
+        await new Maintenance.MaintenanceClient(member.Channel).DefragmentAsync(new(), cancellationToken: Cancellation);
+    }
+
+    static void CorruptLargestTable(MemberProcess member)
+    {
+        var table = new DirectoryInfo(member.DataDirectory)
+            .GetFiles("*.sst", SearchOption.AllDirectories)
+            .MaxBy(file => file.Length)!;
+        using var file = File.OpenHandle(table.FullName, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        RandomAccess.Write(file, new byte[16], table.Length / 4);
+    }
+}
