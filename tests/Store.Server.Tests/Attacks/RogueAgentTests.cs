@@ -86,6 +86,11 @@ public sealed class RogueAgentTests : IAsyncLifetime
     [Fact]
     public async Task Is_asked_one_thing_at_a_time_by_each_client()
     {
+        await store.Users.UserGrantRoleAsync(
+            new() { User = "alice", Role = AuthView.History },
+            store.Root,
+            cancellationToken: Token
+        );
         // A user is known by the last login of a connection.
         using var agents = GrpcChannel.ForAddress(store.Process.Url);
         using var alices = GrpcChannel.ForAddress(store.Process.Url);
