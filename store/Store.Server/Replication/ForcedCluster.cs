@@ -56,7 +56,7 @@ static class ForcedCluster
         };
 
     /// <summary>With the changes that stand in the log behind the state.</summary>
-    static (HashSet<NodeId> Voters, HashSet<NodeId> Learners) Members(RaftStart start)
+    public static (HashSet<NodeId> Voters, HashSet<NodeId> Learners) Members(RaftStart start)
     {
         var config = start.Config ?? start.Snapshot.Config;
         var (voters, learners) = (config.Voters.ToHashSet(), config.Learners.ToHashSet());

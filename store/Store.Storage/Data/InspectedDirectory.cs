@@ -1,3 +1,6 @@
+using Store.Raft;
+using Store.State;
+
 namespace Store.Storage;
 
 /// <summary>
@@ -26,6 +29,39 @@ public sealed record InspectedDirectory(
     /// <summary>Whether the member knows other members, from which it can be rebuilt.</summary>
     public bool HasPeers => PeersFile.TryRead(System.IO.Path.Combine(Path, "member")) is { Peers.Count: > 0 };
 
+    public required string WalDirectory { get; init; }
+
+    /// <summary>Why <see cref="Log"/> is null, unless there is no log.</summary>
+    public StorageException? LogError { get; init; }
+
+    /// <summary>Why <see cref="State"/> is null, unless there is no state.</summary>
+    public StorageException? StateError { get; init; }
+
+    /// <summary>The directory to which an unfinished rebuild has moved the log, or null.</summary>
+    public string? QuarantinedLog => QuarantineIn(WalDirectory);
+
+    /// <summary>The directory to which an unfinished rebuild has moved the state, or null.</summary>
+    public string? QuarantinedState => QuarantineIn(System.IO.Path.Combine(Path, "member"));
+
+    /// <summary>The member has lost log entries that it acknowledged, and has not got them back yet.</summary>
+    public bool IsRecovering => Log is { HardState.Recovering: true };
+
+    /// <summary>
+    /// Whether the member has peers, but holds at most the initial membership. Those entries are in term 1, which has
+    /// no leader. A restored member has the same log, but its state is not empty.
+    /// </summary>
+    /// <param name="state">The view of <see cref="State"/>.</param>
+    public bool HasNoClusterData(StateView state) =>
+        HasPeers
+        && Log is { Start.Index.Value: 0, HardState.Recovering: false } log
+        && log.Entries.All(entry => entry is { Term.Value: 1, Kind: EntryKind.ConfigChange })
+        && state is { Revision.Value: <= 1, Auth.Users.Count: 0, Auth.Roles.Count: 0 };
+
+    static string? QuarantineIn(string parent) =>
+        System.IO.Path.Combine(parent, DataDirectory.QuarantineName) is var path && Directory.Exists(path)
+            ? path
+            : null;
+
     /// <exception cref="StorageException">There is no such directory, or it is none of a member.</exception>
     public static InspectedDirectory Read(string path, string? walFolder = null)
     {
@@ -34,17 +70,23 @@ public sealed record InspectedDirectory(
         if (!Directory.Exists(path))
             throw new StorageException($"{path}: there is no such directory; give the --data-dir of the member");
         DataDirectory.RequireOurs(path);
-        var problems = new List<string>();
-        var identity = Try(problems, () => DataDirectory.ReadIdentity(path, walFolder));
+        var (identity, identityError) = Try(() => DataDirectory.ReadIdentity(path, walFolder));
         walFolder ??= System.IO.Path.Combine(member, "wal");
-        var log = Retried(problems, () => ReadLog(walFolder));
-        var folders = Try(problems, () => StateFolders.Read(System.IO.Path.Combine(member, "state")));
+        var (log, logError) = Try(() => ReadLog(walFolder), Tries);
+        var (folders, foldersError) = Try(() => StateFolders.Read(System.IO.Path.Combine(member, "state")));
         (string? folder, InstalledSnapshot? installed) = (null, null);
         if (folders is not null)
             (folder, installed) = InUseAfterStart(folders, log);
-        var state = folder is null ? null : Retried(problems, () => RocksEngine.OpenReadOnly(folder, new()));
+        var (state, stateError) = Try(() => folder is null ? null : RocksEngine.OpenReadOnly(folder, new()), Tries);
         var lastWrite = WriteAheadLog.LastWriteIn(walFolder);
-        return new(path, identity, DataDirectory.IsLocked(path), log, lastWrite, state, installed, problems);
+        StorageException?[] errors = [identityError, logError, foldersError, stateError];
+        List<string> problems = [.. errors.OfType<StorageException>().Select(error => error.Message)];
+        return new(path, identity, DataDirectory.IsLocked(path), log, lastWrite, state, installed, problems)
+        {
+            WalDirectory = walFolder,
+            LogError = logError,
+            StateError = foldersError ?? stateError,
+        };
     }
 
     static WalContent? ReadLog(string folder) =>
@@ -56,35 +98,15 @@ public sealed record InspectedDirectory(
             ? (received, new(log.Start.Index, log.Start.Term))
             : (folders.Current, folders.Installed);
 
-    static T? Try<T>(List<string> problems, Func<T?> read)
+    static (T? Value, StorageException? Error) Try<T>(Func<T?> read, int tries = 1)
     {
         try
         {
-            return read();
+            return (read(), null);
         }
         catch (StorageException exception)
         {
-            problems.Add(exception.Message);
-            return default;
-        }
-    }
-
-    static T? Retried<T>(List<string> problems, Func<T?> read)
-        where T : class
-    {
-        for (var tried = 1; ; tried++)
-        {
-            try
-            {
-                return read();
-            }
-            catch (StorageException exception)
-            {
-                if (tried < Tries)
-                    continue;
-                problems.Add(exception.Message);
-                return null;
-            }
+            return tries > 1 ? Try(read, tries - 1) : (default, exception);
         }
     }
 

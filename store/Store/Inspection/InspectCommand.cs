@@ -1,4 +1,5 @@
 using System.Globalization;
+using Store.Protocol;
 using Store.Raft;
 using Store.Server;
 using Store.State;
@@ -53,21 +54,35 @@ static class InspectCommand
         if (directory.InUse)
             report.Line("A member runs on it. What it has done in the last seconds may be missing here.");
         report.Section("IDENTITY", directory.Identity?.ToString() ?? "none: no member has begun here");
+        report.Disks(Volume.Of(directory.Path), Volume.Of(directory.WalDirectory));
         if (directory.Log is { } log)
             report.Log(log, directory.LastWrite, (int)Math.Min(given.Number("entries") ?? 10, int.MaxValue));
         else
-            report.Section("LOG", "none");
-        var (state, problem) = Open(directory);
+            report.Section("LOG", Absent(directory, directory.LogError));
+        if (directory.QuarantinedLog is { } oldLog)
+            report.Line($"An unfinished rebuild has quarantined the previous log in {oldLog}.");
+        var (state, error) = Open(directory);
+        var problem = error?.Message;
         if (state is not null)
             report.State(state);
         else
-            report.Section("STATE", "none");
+            report.Section("STATE", Absent(directory, directory.StateError ?? error));
+        if (directory.QuarantinedState is { } oldState)
+            report.Line($"An unfinished rebuild has quarantined the previous state in {oldState}.");
         report.Section("START", NextStart.Of(directory, state, problem));
         if (NextStart.IsDamaged(directory, state, problem))
-            report.Section("REPAIR", $"The data directory is damaged; {SalvageCommand.AdviceFor(directory.Path)}");
+            report.Section("REPAIR", $"The data directory is damaged; {SalvageCommand.AdviceFor(directory)}");
     }
 
-    static (StateMachine? State, string? Problem) Open(InspectedDirectory directory)
+    static string Absent(InspectedDirectory directory, Exception? error) =>
+        error switch
+        {
+            null => directory.Identity is null ? "none" : "missing",
+            StorageException { ExitCode: ExitCode.DataCorrupt } or InvariantException => $"corrupt: {error.Message}",
+            _ => $"unreadable: {error.Message}",
+        };
+
+    static (StateMachine? State, Exception? Error) Open(InspectedDirectory directory)
     {
         if (directory.State is null)
             return (null, null);
@@ -77,7 +92,7 @@ static class InspectCommand
         }
         catch (Exception exception) when (exception is StateFormatException or StorageException or InvariantException)
         {
-            return (null, exception.Message);
+            return (null, exception);
         }
     }
 }
@@ -105,6 +120,12 @@ static class NextStart
         try
         {
             var boot = BootRule.Decide(log, state.Applied, state.AppliedTerm, state.Config, directory.Installed);
+            if (directory.IsRecovering)
+                return "It would not serve or vote: it has lost log entries, and waits to recover them from a quorum of"
+                    + " intact members.";
+            if (directory.HasNoClusterData(state.View))
+                return "It has never received cluster data. If this member has served before, its data is lost: it"
+                    + " would exit with code 10, and must be replaced. Otherwise it would wait for the other members.";
             return Told(identity, state, boot);
         }
         catch (StorageException exception)
@@ -118,7 +139,7 @@ static class NextStart
     {
         if (directory.InUse)
             return false;
-        if (directory.Problems.Count > 0 || problem is not null)
+        if (directory.Problems.Count > 0 || problem is not null || directory.IsRecovering)
             return true;
         if (directory.Identity is null)
             return state is { Applied.Value: > 0 };
@@ -144,8 +165,9 @@ static class NextStart
     {
         var last = boot.Start.Entries is [.., var entry] ? entry.Index : boot.Start.Snapshot.Index;
         var missing = last.Value - state.Applied.Value;
+        // After a crash, the newest membership may be only in the log.
+        var (voters, _) = ForcedCluster.Members(boot.Start with { Config = state.Config });
         return $"It would go on as {identity}: "
-            + (boot.Start.HardState.Recovering ? "finish the recovery of its lost log, " : "")
             + (boot.Repair is null ? "" : "restart its log behind the snapshot that it has received, ")
             + (
                 missing == 0
@@ -157,10 +179,9 @@ static class NextStart
                     )
             )
             + (
-                state.Config.Voters.Count > 1
-                    ? $"; then serve once {Quorum.Size(state.Config.Voters.Count)} of"
-                        + $" {state.Config.Voters.Count} voting members are there."
-                    : "; then serve at once, being the only voting member."
+                voters.SetEquals([identity.Member]) ? "; then serve at once, being the only voting member."
+                : voters.Count == 0 ? "; then serve once it has caught up with the other members."
+                : $"; then serve once {Quorum.Size(voters.Count)} of {voters.Count} voting members are there."
             );
     }
 }

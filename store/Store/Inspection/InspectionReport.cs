@@ -14,6 +14,17 @@ sealed class InspectionReport(TextWriter output)
 
     public void Line(string text) => output.WriteLine(new string(' ', Left) + text);
 
+    public void Disks(Volume data, Volume log)
+    {
+        Section("DISK", Space(data));
+        if (!log.IsSameAs(data))
+            Line($"{Space(log)}, for the log in {log.Directory}");
+    }
+
+    static string Space(Volume volume) =>
+        $"{Number(volume.FreeBytes)} of {Number(volume.TotalBytes)} bytes free"
+        + (volume.FreeInodes == int.MaxValue ? "" : $", {Number(volume.FreeInodes)} inodes free");
+
     public void Log(WalContent log, DateTime? lastWrite, int last)
     {
         var entries = log.Entries;

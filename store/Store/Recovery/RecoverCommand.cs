@@ -43,10 +43,7 @@ static class RecoverCommand
             if (given.HasFile)
                 throw new FlagException($"'{given.File}' is no flag; a folder stands behind --data-dir");
             if (given.Texts("data-dir") is { Count: > 1 } several)
-            {
-                Compare(several, given, output);
-                return 0;
-            }
+                return Compare(several, given, output) ? 0 : 1;
             return Recover(given, input, output) ? 0 : 1;
         }
         catch (Exception e) when (e is FlagException or StorageException or BootException)
@@ -56,20 +53,34 @@ static class RecoverCommand
         }
     }
 
-    static void Compare(IReadOnlyList<string> directories, CommandArguments given, TextWriter output)
+    /// <summary>Returns whether any of the directories is usable.</summary>
+    static bool Compare(IReadOnlyList<string> directories, CommandArguments given, TextWriter output)
     {
         if (given.Has("wal-dir") || given.Has("yes"))
             throw new FlagException(
                 "several data directories are only compared: take --wal-dir and --yes away, or give the one"
                     + " --data-dir to go on with"
             );
-        var survivors = Survivor.BestFirst(directories.Select(directory => Survivor.Read(directory, null)));
+        var (usable, unusable) = (new List<Survivor>(), new List<(string Directory, string Reason)>());
+        foreach (var directory in directories)
+        {
+            try
+            {
+                usable.Add(Survivor.Read(directory, null));
+            }
+            catch (StorageException e)
+            {
+                unusable.Add((directory, e.Message));
+            }
+        }
+        var survivors = Survivor.BestFirst(usable);
         if (survivors.FirstOrDefault(one => one.Identity.ClusterId != survivors[0].Identity.ClusterId) is { } other)
             throw new StorageException(
                 $"{other.Directory} is of cluster {other.Identity.ClusterId:x}, {survivors[0].Directory} of"
                     + $" {survivors[0].Identity.ClusterId:x}: compare members of one cluster"
             );
-        RecoveryReport.Compare(survivors, output);
+        RecoveryReport.Compare(survivors, unusable, output);
+        return survivors.Count > 0;
     }
 
     static bool Recover(CommandArguments given, TextReader input, TextWriter output)

@@ -28,7 +28,11 @@ static class RecoveryReport
     }
 
     /// <param name="survivors">The best first.</param>
-    public static void Compare(IReadOnlyList<Survivor> survivors, TextWriter output)
+    public static void Compare(
+        IReadOnlyList<Survivor> survivors,
+        IReadOnlyList<(string Directory, string Reason)> unusable,
+        TextWriter output
+    )
     {
         output.WriteLine(
             $"{"MEMBER", -12} {"TERM", 6} {"INDEX", 12} {"REVISION", 12} {"KEYS", 10}  {"LAST WRITE", -20}  DIRECTORY"
@@ -43,12 +47,27 @@ static class RecoveryReport
                 )
             );
         }
-        var best = survivors[0];
-        output.WriteLine(
-            survivors.Skip(1).All(one => (one.LastTerm, one.LastIndex) == (best.LastTerm, best.LastIndex))
-                ? $"They have the same. Go on with any: store recover --data-dir {best.Directory}"
-                : $"{best.Name} has the most. Go on with it: store recover --data-dir {best.Directory}"
-        );
+        foreach (var (directory, _) in unusable)
+            output.WriteLine($"{"(unusable)", -12} {"-", 6} {"-", 12} {"-", 12} {"-", 10}  {"-", -20}  {directory}");
+        foreach (var (_, reason) in unusable)
+            output.WriteLine($"Unusable: {reason}");
+        if (unusable.Count > 0 && survivors.Count > 0)
+            output.WriteLine(
+                "An unusable directory may hold later writes. To check, salvage it and compare the index."
+            );
+        output.WriteLine(Recommendation(survivors));
+    }
+
+    static string Recommendation(IReadOnlyList<Survivor> survivors)
+    {
+        if (survivors is not [var best, ..])
+            return "No directory is usable. Restore a backup, or use `store salvage`.";
+        var command = $"store recover --data-dir {best.Directory}";
+        if (survivors.Count == 1)
+            return $"Only {best.Name} is usable. Go on with it: {command}";
+        return survivors.All(one => (one.LastTerm, one.LastIndex) == (best.LastTerm, best.LastIndex))
+            ? $"The usable directories have the same. Go on with any: {command}"
+            : $"{best.Name} has the most. Go on with it: {command}";
     }
 
     static string Has(Survivor survivor) =>

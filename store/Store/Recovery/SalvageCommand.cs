@@ -56,8 +56,9 @@ static class SalvageCommand
     ];
 
     /// <summary>For commands that reject a damaged data directory.</summary>
-    public static string AdviceFor(string directory) =>
-        $"if no intact member or backup is left, run: {Name} --data-dir {directory} --output-dir NEW";
+    public static string AdviceFor(InspectedDirectory directory) =>
+        $"if no intact member or backup is left, run: {Name} --data-dir {directory.Path} --output-dir NEW"
+        + ((directory.QuarantinedLog ?? directory.QuarantinedState) is null ? "" : " --quarantine");
 
     public static int Run(string[] arguments, TextWriter output, TextWriter error)
     {

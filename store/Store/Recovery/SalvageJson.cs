@@ -60,8 +60,10 @@ static class SalvageJson
                     ["keysKnown"] = lost.AreKeysKnown,
                 }),
             ["keys"] = Array(losses.LostKeys, Key),
-            ["leases"] = losses.Metadata.HasFlag(LostMetadata.Leases),
-            ["auth"] = losses.Metadata.HasFlag(LostMetadata.Authentication),
+            // A lost entry may have changed anything.
+            ["unlistedKeys"] = losses.Entries.Count > 0 || losses.Revisions.Any(lost => !lost.AreKeysKnown),
+            ["leases"] = losses.Entries.Count > 0 || losses.Metadata.HasFlag(LostMetadata.Leases),
+            ["auth"] = losses.Entries.Count > 0 || losses.Metadata.HasFlag(LostMetadata.Authentication),
             ["otherMetadata"] = losses.Metadata.HasFlag(LostMetadata.Other),
         };
 

@@ -84,6 +84,11 @@ sealed record SalvageReport(
         if (View.Cluster.Members.Count > 1)
             yield return $"This was one of {View.Cluster.Members.Count} members. The others may have later writes:"
                 + " salvage each of them, and compare.";
+        if (View.Cluster.Members.Count > 1 && Losses.IsEmpty && IsCompacted)
+        {
+            yield return "Nothing was lost here, but clients may have seen such writes, so the revision is raised.";
+            yield return "If no member had later writes, salvage again with --bump-revision 0 to keep the history.";
+        }
         if (HadCorruptAlarm)
             yield return "This member had a CORRUPT alarm. Prefer the data of another member.";
     }
@@ -96,6 +101,7 @@ sealed record SalvageReport(
                 : $"Its revision is {Restored.Revision}, and its history is unchanged.",
             $"The full report is in {SavedAt}.",
             $"Start the member with its usual flags and --data-dir {Salvage.Output}, without --wal-dir.",
+            "Keep all former members stopped, even if the IDs are unchanged.",
         ];
 
     static IEnumerable<string> Listed(IReadOnlyList<ByteString> keys, string what) =>

@@ -42,24 +42,34 @@ sealed record Survivor(
         if (directory.InUse)
             throw new StorageException($"{directory.Path}: a member runs on this data directory; stop it first");
         if (directory.Problems is [var problem, ..])
-            throw new StorageException($"{problem}; {SalvageCommand.AdviceFor(directory.Path)}");
+            throw new StorageException($"{problem}; {SalvageCommand.AdviceFor(directory)}");
         if (directory.Identity is not { } identity)
             throw new StorageException($"{directory.Path}: no member has begun here; give the --data-dir of one");
         if (directory.Log is not { } log || directory.State is null)
             throw new StorageException(
                 $"{directory.Path}: the log or the state is missing, although {identity} has begun; give its"
-                    + $" --wal-dir if it had one; {SalvageCommand.AdviceFor(directory.Path)}"
+                    + $" --wal-dir if it had one; {SalvageCommand.AdviceFor(directory)}"
+            );
+        if (directory.IsRecovering)
+            throw new StorageException(
+                $"{directory.Path}: the member has lost log entries and has not recovered them yet;"
+                    + $" {SalvageCommand.AdviceFor(directory)}"
             );
         try
         {
             var state = StateMachine.Open(new ReplayedEngine(directory.State), new());
+            if (directory.HasNoClusterData(state.View))
+                throw new StorageException(
+                    $"{directory.Path}: the member has never received cluster data; use another member's directory"
+                );
             var start = BootRule.Decide(log, state.Applied, state.AppliedTerm, state.Config, directory.Installed).Start;
             state.Apply(start.Entries, static _ => false);
             var cluster = state.View.Cluster;
             if (!cluster.Members.ContainsKey(identity.Member))
                 throw new StorageException(
-                    $"{directory.Path}: {identity} was removed from its cluster, and lacks what was written"
-                        + " since; give the data directory of another member"
+                    $"{directory.Path}: {identity} "
+                        + (cluster.Removed.Contains(identity.Member) ? "was removed from" : "has not caught up with")
+                        + " its cluster, and lacks later writes; use another member's directory"
                 );
             return new(
                 directory.Path,
@@ -75,7 +85,7 @@ sealed record Survivor(
         }
         catch (Exception e) when (e is InvariantException or StorageException { ExitCode: ExitCode.DataCorrupt })
         {
-            throw new StorageException($"{directory.Path}: {e.Message}; {SalvageCommand.AdviceFor(directory.Path)}", e);
+            throw new StorageException($"{directory.Path}: {e.Message}; {SalvageCommand.AdviceFor(directory)}", e);
         }
         catch (StateFormatException e)
         {

@@ -33,6 +33,7 @@ public sealed class SalvageCommandTests
         Directory.Move(member.DataDirectory, original);
 
         var report = Salvage(member, original);
+        var lost = report["lost"]!;
 
         member.Start();
         await member.WaitUntilReadyAsync(Token);
@@ -45,6 +46,7 @@ public sealed class SalvageCommandTests
         var leases = await new Lease.LeaseClient(member.Channel).LeaseLeasesAsync(new(), cancellationToken: Token);
         var roles = await new Auth.AuthClient(member.Channel).RoleListAsync(new(), cancellationToken: Token);
         Assert.Equal((7, "reader"), (Assert.Single(leases.Leases).ID, Assert.Single(roles.Roles)));
+        Assert.All(["unlistedKeys", "leases", "auth"], name => Assert.Equal(expected < Keys, (bool)lost[name]!));
         if (damage == "changed")
             Assert.Equal("key30", (string?)Assert.Single(report["unverifiedKeys"]!.AsArray())!["key"]);
     }

@@ -90,6 +90,52 @@ public sealed partial class RecoverTests
         await ServesAloneAsync(left, 30);
     }
 
+    [Fact]
+    public async Task A_wiped_member_and_a_recovering_member_are_reported_as_unusable()
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
+        var (wiped, recovering, intact) = (cluster[0], cluster[1], cluster[2]);
+        await PutAsync(intact, 20);
+        foreach (var member in cluster.Members)
+            member.Kill();
+        Directory.Delete(wiped.DataDirectory, recursive: true);
+        wiped.Start();
+        await WaitForAsync(() => File.Exists(Path.Combine(wiped.DataDirectory, "member", "peers")));
+        intact.Start();
+        await wiped.WaitForExitAsync(TimeSpan.FromSeconds(60));
+        Assert.Equal(10, wiped.ExitCode);
+        wiped.Start();
+        await wiped.WaitForExitAsync(TimeSpan.FromSeconds(60));
+        Assert.Equal(10, wiped.ExitCode);
+        var wal = Path.Combine(recovering.DataDirectory, "member", "wal");
+        await using (var file = File.OpenWrite(Directory.GetFiles(wal, "*.wal").Single()))
+            file.Write("damage"u8);
+        recovering.Start();
+        await WaitForAsync(() => Directory.GetFiles(wal, "*.wal", SearchOption.AllDirectories).Length > 1);
+        recovering.Kill();
+        intact.Kill();
+
+        Assert.Matches("(?s)quarantined the previous log.*would not serve.*--quarantine", Inspect(recovering));
+        Assert.Contains("never received cluster data", Inspect(wiped), StringComparison.Ordinal);
+        Assert.Contains("2 of 3 voting members", Inspect(intact), StringComparison.Ordinal);
+        var compared = await RecoverAsync([.. cluster.Members.Select(member => $"--data-dir={member.DataDirectory}")]);
+        Assert.Matches(
+            $"(?s)never received cluster data.*lost log entries.*--quarantine.*Only {intact.Name} is usable",
+            compared.Succeeded().Output
+        );
+        foreach (var member in new[] { wiped, recovering })
+            Assert.Equal(1, (await RecoverAsync($"--data-dir={member.DataDirectory}", "--yes")).ExitCode);
+    }
+
+    static string Inspect(MemberProcess member) =>
+        Shell.Run(Binaries.Store, "inspect", "--data-dir", member.DataDirectory).Succeeded().Output;
+
+    static async Task WaitForAsync(Func<bool> condition)
+    {
+        for (var waited = Stopwatch.StartNew(); !condition(); await Task.Delay(50, Token))
+            Assert.True(waited.Elapsed < TimeSpan.FromSeconds(60), "timed out waiting for the member's files");
+    }
+
     [GeneratedRegex(@"revision (?<revision>\d+), \d+ keys")]
     private static partial Regex Told();
 

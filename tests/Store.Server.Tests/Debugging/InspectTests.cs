@@ -56,6 +56,8 @@ public sealed class InspectTests
             file.Write("damage"u8);
         var told = await InspectAsync(store.Folder);
         Assert.Contains("START      It would refuse to start: " + segment, told, StringComparison.Ordinal);
+        Assert.Contains("LOG        corrupt: " + segment, told, StringComparison.Ordinal);
+        Assert.Matches(@"DISK       [\d,]+ of [\d,]+ bytes free", told);
 
         var (code, _, error) = await StoreUnderTest.RunAsync(
             StoreUnderTest.Executable,
@@ -66,6 +68,9 @@ public sealed class InspectTests
         Assert.Equal(11, code);
         // The member adds its advice after the cause.
         Assert.Contains(error["store: ".Length..].Split(';')[0], told, StringComparison.Ordinal);
+
+        await File.WriteAllTextAsync(Path.Combine(store.Folder, "member", "state", "current"), "damage", Token);
+        Assert.Contains("STATE      corrupt: ", await InspectAsync(store.Folder), StringComparison.Ordinal);
     }
 
     [Fact]
