@@ -136,8 +136,7 @@ public sealed partial class WalFaultTests : IDisposable
                 StringComparison.Ordinal
             );
         }
-        Assert.True(Run("umount", disk));
-        Assert.True(Run("mount", "-o", "loop", image, disk));
+        PowerOn(image);
         Assert.Equal(new LogIndex(100), Read(Wal, Options).Entries[^1].Index);
     }
 
@@ -157,9 +156,17 @@ public sealed partial class WalFaultTests : IDisposable
             Assert.Equal(2, content.Entries.Count);
             PowerOff(disk);
         }
-        Assert.True(Run("umount", disk));
-        Assert.True(Run("mount", "-o", "loop", image, disk));
+        PowerOn(image);
         Assert.Equal(2, Read(Wal, Options).Entries.Count);
+    }
+
+    /// <summary>Mounts a copy: another mount namespace may keep the file system that was shut down alive, and mounting
+    /// the same image would then return that one.</summary>
+    void PowerOn(string image)
+    {
+        Assert.True(Run("umount", disk));
+        File.Copy(image, image + ".copy");
+        Assert.True(Run("mount", "-o", "loop", image + ".copy", disk));
     }
 
     /// <summary>ext4's shutdown without flushing its journal: what was not synced is gone, every later write
