@@ -3,8 +3,8 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// One comparison of all members at one point of the log: what each says its state hashes to, and who is wrong. The
-/// majority of the voters is right; one against one, nobody can tell.
+/// A comparison of the members' state hashes at one log index. The majority of the voters decides which hash is
+/// correct; a tie is undecided.
 /// </summary>
 /// <example>Three voters say 7, 7 and 9: the third has diverged. Two voters say 7 and 9: undecidable. One voter says 7
 /// and a learner 9: the learner has.</example>

@@ -9,8 +9,8 @@ sealed class ConnectionUse
     int arriving;
     long usedAt = Environment.TickCount64;
 
-    /// <summary>Of the requests that are served, those that have begun without their message, and streams whose caller
-    /// was not let in. Anybody can have some on each connection, for ever.</summary>
+    /// <summary>Requests whose message has not arrived, and streams whose caller was denied. Any client can keep these
+    /// open indefinitely.</summary>
     public int Arriving => Volatile.Read(ref arriving);
 
     public bool IsIdleFor(TimeSpan time) =>
