@@ -1,4 +1,5 @@
 using System.Globalization;
+using Store.Protocol;
 using Store.Server;
 
 namespace Store;
@@ -24,7 +25,7 @@ sealed class CommandArguments(
 
     public bool HasFile => file is not null;
 
-    public string File => file ?? throw new FlagException($"name the file; see {command} --help");
+    public string File => file ?? throw new ConfigurationException($"name the file; see {command} --help");
 
     public string Output
     {
@@ -33,11 +34,13 @@ sealed class CommandArguments(
             var output = flags.GetValueOrDefault("write-out", Outputs[0]);
             return Outputs.Contains(output)
                 ? output
-                : throw new FlagException($"--write-out must be one of {string.Join(", ", Outputs)}, not '{output}'");
+                : throw new ConfigurationException(
+                    $"--write-out must be one of {string.Join(", ", Outputs)}, not '{output}'"
+                );
         }
     }
 
-    /// <exception cref="FlagException">A flag is unknown or lacks its value, or there are two files.</exception>
+    /// <exception cref="ConfigurationException">A flag is unknown or lacks its value, or there are two files.</exception>
     public static CommandArguments Parse(
         string command,
         IReadOnlyList<string> arguments,
@@ -45,7 +48,7 @@ sealed class CommandArguments(
         params IReadOnlyList<string> booleans
     ) => Parse(command, arguments, known, booleans, toSecond: null);
 
-    /// <exception cref="FlagException">A flag is unknown or lacks its value, or there are two names.</exception>
+    /// <exception cref="ConfigurationException">A flag is unknown or lacks its value, or there are two names.</exception>
     public static CommandArguments Parse(
         string command,
         IReadOnlyList<string> arguments,
@@ -82,9 +85,9 @@ sealed class CommandArguments(
     {
         if (TextOrNull(name) is not { } text)
             return null;
-        return FlagSyntax.Duration(text) is { } duration && duration >= TimeSpan.Zero
+        return GoDuration.Parse(text) is { } duration && duration >= TimeSpan.Zero
             ? duration
-            : throw new FlagException($"--{name} must be a duration such as 500ms, 5s or 1h30m, not '{text}'");
+            : throw new ConfigurationException($"--{name} must be a duration such as 500ms, 5s or 1h30m, not '{text}'");
     }
 
     /// <summary>Null when it was not given.</summary>
@@ -94,7 +97,7 @@ sealed class CommandArguments(
             null => null,
             "true" or "1" => true,
             "false" or "0" => false,
-            var other => throw new FlagException($"--{name} must be true or false, not '{other}'"),
+            var other => throw new ConfigurationException($"--{name} must be true or false, not '{other}'"),
         };
 
     /// <summary>Null when it was not given.</summary>
@@ -104,13 +107,13 @@ sealed class CommandArguments(
             return null;
         return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
-            : throw new FlagException($"--{name} must be a whole number from 0 on, not '{text}'");
+            : throw new ConfigurationException($"--{name} must be a whole number from 0 on, not '{text}'");
     }
 
     void TakeFile(string argument)
     {
         if (file is not null)
-            throw new FlagException(
+            throw new ConfigurationException(
                 toSecond?.Invoke(file, argument) ?? $"there are two files, '{file}' and '{argument}'; name one"
             );
         file = argument;
@@ -131,10 +134,10 @@ sealed class CommandArguments(
             _ => flag,
         };
         if (!known.Contains(name))
-            throw new FlagException($"unknown flag --{flag}; see {command} --help");
+            throw new ConfigurationException($"unknown flag --{flag}; see {command} --help");
         value ??= booleans.Contains(name) ? "true" : next();
         if (value is null || (value.Length == 0 && name is "data-dir" or "output-dir"))
-            throw new FlagException($"--{flag} needs a value");
+            throw new ConfigurationException($"--{flag} needs a value");
         flags[name] = value;
         inOrder.Add((name, value));
     }

@@ -1,3 +1,4 @@
+using Store.Protocol;
 using Store.Server;
 
 namespace Store;
@@ -23,12 +24,12 @@ static class DataDirectories
             : null;
 
     /// <summary>The options of a member that is started with these flags. The environment is ignored.</summary>
-    /// <exception cref="FlagException">A flag is invalid.</exception>
+    /// <exception cref="ConfigurationException">A flag is invalid.</exception>
     public static ServerOptions MemberWith(params IReadOnlyList<string> flags) =>
         CommandLine.Parse(flags, _ => null) switch
         {
             CommandLine.Serve serve => serve.Options,
-            CommandLine.Wrong wrong => throw new FlagException(wrong.Message),
+            CommandLine.Wrong wrong => throw new ConfigurationException(wrong.Message),
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 }

@@ -122,7 +122,7 @@ public sealed class StoreNode : IAsyncDisposable
             after.InUseBytes - before.InUseBytes,
             after.InUseBytes,
             SizeText.Of(after.InUseBytes),
-            FlagSyntax.Duration(time.GetElapsedTime(started))
+            GoDuration.Format(time.GetElapsedTime(started))
         );
         Log.DefragmentFinished(logger);
     }
@@ -135,7 +135,7 @@ public sealed class StoreNode : IAsyncDisposable
         Log.CompactionFinished(
             logger,
             revision.Value,
-            FlagSyntax.Duration(took),
+            GoDuration.Format(took),
             size.AllocatedBytes,
             SizeText.Of(size.AllocatedBytes),
             size.InUseBytes,
@@ -312,7 +312,7 @@ public sealed class StoreNode : IAsyncDisposable
                         Identity.MemberId.ToString(),
                         $"{{Name:{options.Name} ClientURLs:[{string.Join(' ', options.AdvertiseClientUrls)}]}}",
                         Identity.ClusterId.ToString("x"),
-                        FlagSyntax.Duration(options.RequestTimeout)
+                        GoDuration.Format(options.RequestTimeout)
                     );
                 else
                     await Task.Delay(PublishPause, time, stopping.Token);

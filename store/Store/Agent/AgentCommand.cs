@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Store.Agent;
+using Store.Protocol;
 using Store.Server;
 using Store.Storage;
 
@@ -141,7 +142,7 @@ static class AgentCommand
                 stopping.Cancel();
             }
         }
-        catch (Exception e) when (e is FlagException or BackupException or StorageException)
+        catch (Exception e) when (e is ConfigurationException or BackupException or StorageException)
         {
             ProcessExit.Print(e.Message);
             return 1;
@@ -151,7 +152,9 @@ static class AgentCommand
     static AgentOptions OptionsOf(CommandArguments given)
     {
         if (!given.Has("location"))
-            throw new FlagException("--location is missing: say where to keep backups; see store agent --help");
+            throw new ConfigurationException(
+                "--location is missing: say where to keep backups; see store agent --help"
+            );
         return new()
         {
             Location = LocationFlags.Read(given, "location"),
@@ -193,14 +196,14 @@ static class AgentCommand
     static long? ScratchLimitOf(Func<string, string?> environment) =>
         environment(ScratchLimit) is not { Length: > 0 } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) ? bytes
-        : throw new FlagException($"{ScratchLimit} must be a whole number of bytes, not '{text}'");
+        : throw new ConfigurationException($"{ScratchLimit} must be a whole number of bytes, not '{text}'");
 
     static MemberOptions MemberOf(CommandArguments given)
     {
         if (given.Has("cert") != given.Has("key"))
-            throw new FlagException("--cert and --key go together");
+            throw new ConfigurationException("--cert and --key go together");
         if (given.Has("user") != given.Has("password-file"))
-            throw new FlagException("--user and --password-file go together");
+            throw new ConfigurationException("--user and --password-file go together");
         return new(
             UrlOf(given, "endpoint", "http://127.0.0.1:2379"),
             given.TextOrNull("cacert"),
@@ -216,18 +219,18 @@ static class AgentCommand
         var text = given.TextOrNull(name) ?? orElse;
         return Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
             ? url
-            : throw new FlagException($"--{name} must be a URL such as {orElse}, not '{text}'");
+            : throw new ConfigurationException($"--{name} must be a URL such as {orElse}, not '{text}'");
     }
 
     static TimeSpan Positive(CommandArguments given, string name, TimeSpan orElse) =>
         given.Duration(name) is not { } duration ? orElse
         : duration > TimeSpan.Zero ? duration
-        : throw new FlagException($"--{name} must be longer than nothing");
+        : throw new ConfigurationException($"--{name} must be longer than nothing");
 
     static int Count(CommandArguments given, string name, int orElse) =>
         given.Number(name) is not { } number ? orElse
         : number <= 100_000 ? (int)number
-        : throw new FlagException($"--{name} must be at most 100000, not {number}");
+        : throw new ConfigurationException($"--{name} must be at most 100000, not {number}");
 
     /// <summary>By the rules of the store's own flags.</summary>
     static LogOptions LogsOf(CommandArguments given)
@@ -238,7 +241,7 @@ static class AgentCommand
         ) switch
         {
             CommandLine.Serve serve => serve.Options.Log,
-            CommandLine.Wrong wrong => throw new FlagException(wrong.Message),
+            CommandLine.Wrong wrong => throw new ConfigurationException(wrong.Message),
             _ => throw new System.Diagnostics.UnreachableException(),
         };
     }

@@ -1,4 +1,5 @@
 using Store.Agent;
+using Store.Protocol;
 using Store.Server;
 
 namespace Store;
@@ -58,16 +59,16 @@ static class LocationFlags
     static void Refuse(CommandArguments arguments, string what, string text, string[] flags, string location)
     {
         if (flags.FirstOrDefault(arguments.Has) is { } stray)
-            throw new FlagException($"--{stray} goes with a location {location}, and {what} is {text}");
+            throw new ConfigurationException($"--{stray} goes with a location {location}, and {what} is {text}");
     }
 
     static LocationOptions.S3Encryption? EncryptionOf(CommandArguments arguments)
     {
         var (method, key) = (arguments.TextOrNull("s3-encryption"), arguments.TextOrNull("s3-encryption-key-id"));
         if (method is not (null or "AES256" or "aws:kms"))
-            throw new FlagException($"--s3-encryption must be AES256 or aws:kms, not '{method}'");
+            throw new ConfigurationException($"--s3-encryption must be AES256 or aws:kms, not '{method}'");
         if (key is not null && method != "aws:kms")
-            throw new FlagException("--s3-encryption-key-id goes with --s3-encryption=aws:kms");
+            throw new ConfigurationException("--s3-encryption-key-id goes with --s3-encryption=aws:kms");
         return method is null ? null : new(method, key);
     }
 
@@ -79,12 +80,12 @@ static class LocationFlags
         }
         catch (BackupException e)
         {
-            throw new FlagException($"{what}: {e.Message}");
+            throw new ConfigurationException($"{what}: {e.Message}");
         }
     }
 
     static Uri? UrlOrNull(CommandArguments arguments, string name, string example) =>
         arguments.TextOrNull(name) is not { } text ? null
         : Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? url
-        : throw new FlagException($"--{name} must be a URL such as {example}, not '{text}'");
+        : throw new ConfigurationException($"--{name} must be a URL such as {example}, not '{text}'");
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Sockets;
+using Store.Protocol;
 using Store.Server;
 
 namespace Store;
@@ -42,7 +43,7 @@ static class DebugCommand
             await RunAsync(given, DataDirectories.Of(given));
             return 0;
         }
-        catch (FlagException exception)
+        catch (ConfigurationException exception)
         {
             await Console.Error.WriteLineAsync($"{Name}: {exception.Message}");
             return 1;
@@ -58,7 +59,7 @@ static class DebugCommand
             "threads" => "/debug/pprof/threads",
             "profile" => string.Create(CultureInfo.InvariantCulture, $"/debug/pprof/profile?seconds={seconds}"),
             "vars" => "/debug/vars",
-            var other => throw new FlagException($"there is no '{other}'; see {Name} --help"),
+            var other => throw new ConfigurationException($"there is no '{other}'; see {Name} --help"),
         };
         var isProfile = given.File == "profile";
         var answer = await AskAsync(
@@ -84,34 +85,34 @@ static class DebugCommand
         try
         {
             if (DebugSocket.StoppedMember(dataDirectory) is { } process)
-                throw new FlagException(
+                throw new ConfigurationException(
                     $"the member does not answer: it is stopped (ps shows state T); kill -CONT {process} lets it go on"
                 );
             return await DebugSocket.AskAsync(dataDirectory, path, late.Token);
         }
         catch (OperationCanceledException)
         {
-            throw new FlagException(
-                $"the member has not answered for {FlagSyntax.Duration(patience)}: it hangs, or has no processor time"
+            throw new ConfigurationException(
+                $"the member has not answered for {GoDuration.Format(patience)}: it hangs, or has no processor time"
             );
         }
         catch (HttpRequestException exception)
             when (exception.InnerException is SocketException { SocketErrorCode: SocketError.AccessDenied })
         {
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"{dataDirectory} belongs to another user; run this as the member's user, or as root"
             );
         }
         catch (HttpRequestException exception) when (exception.InnerException is SocketException)
         {
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"no member runs on {dataDirectory} ({exception.InnerException.Message}); give the --data-dir of one"
                     + " that runs, or look with `store inspect` at one that does not start"
             );
         }
         catch (HttpRequestException exception)
         {
-            throw new FlagException(exception.Message);
+            throw new ConfigurationException(exception.Message);
         }
     }
 }

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Agent;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Server;
 
@@ -23,8 +24,8 @@ static class EndpointHealth
             await output.WriteLineAsync($"etcdctl endpoint health [--cluster] [-w json]\n\n{MemberFlags.Help}");
             return 0;
         }
-        var patience = FlagSyntax.Duration(MemberFlags.Value(given, Variable, "command-timeout") ?? "5s")
-            ?? throw new FlagException("--command-timeout must be a duration such as 5s");
+        var patience = GoDuration.Parse(MemberFlags.Value(given, Variable, "command-timeout") ?? "5s")
+            ?? throw new ConfigurationException("--command-timeout must be a duration such as 5s");
         using var listing = new CancellationTokenSource(patience);
         var endpoints = await EndpointsAsync(given, listing.Token);
         using var asking = new CancellationTokenSource(patience);
@@ -35,7 +36,7 @@ static class EndpointHealth
             foreach (var (endpoint, took, why) in all)
                 await (why is null ? output : error).WriteLineAsync(
                     why is null
-                        ? $"{endpoint} is healthy: successfully committed proposal: took = {FlagSyntax.Duration(took)}"
+                        ? $"{endpoint} is healthy: successfully committed proposal: took = {GoDuration.Format(took)}"
                         : $"{endpoint} is unhealthy: failed to commit proposal: {why}"
                 );
         if (all.All(health => health.Error is null))
@@ -65,7 +66,9 @@ static class EndpointHealth
         }
         catch (Exception exception) when (exception is BackupException or OperationCanceledException)
         {
-            throw new FlagException($"failed to fetch endpoints from etcd cluster member list: {WhyNot(exception)}");
+            throw new ConfigurationException(
+                $"failed to fetch endpoints from etcd cluster member list: {WhyNot(exception)}"
+            );
         }
     }
 
@@ -157,7 +160,7 @@ static class EndpointHealth
                 writer.WriteStartObject();
                 writer.WriteString("endpoint", endpoint);
                 writer.WriteBoolean("health", why is null);
-                writer.WriteString("took", FlagSyntax.Duration(took));
+                writer.WriteString("took", GoDuration.Format(took));
                 if (why is not null)
                     writer.WriteString("error", why);
                 writer.WriteEndObject();

@@ -1,3 +1,4 @@
+using Store.Protocol;
 using Store.Server;
 
 namespace Store;
@@ -57,7 +58,7 @@ static class EtcdctlCommand
                 );
             await error.WriteLineAsync($"{Name}: {Rest}");
         }
-        catch (FlagException exception)
+        catch (ConfigurationException exception)
         {
             await error.WriteLineAsync($"{Name}: {exception.Message}");
         }

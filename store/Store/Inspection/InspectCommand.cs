@@ -39,7 +39,7 @@ static class InspectCommand
                 Write(given, output);
             return 0;
         }
-        catch (Exception exception) when (exception is FlagException or StorageException)
+        catch (Exception exception) when (exception is ConfigurationException or StorageException)
         {
             error.WriteLine($"{Name}: {exception.Message}");
             return 1;

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Store.Agent;
+using Store.Protocol;
 using Store.Server;
 using Store.State;
 using Store.Storage;
@@ -86,7 +87,7 @@ static class MigrateCommand
             await Console.Error.WriteLineAsync($"{Name}: given up");
             return 1;
         }
-        catch (Exception e) when (e is FlagException || IsExpected(e))
+        catch (Exception e) when (e is ConfigurationException || IsExpected(e))
         {
             await Console.Error.WriteLineAsync($"{Name}: {e.Message}");
             return 1;
@@ -154,13 +155,13 @@ static class MigrateCommand
     static IReadOnlyList<Uri> UrlsOf(CommandArguments given)
     {
         if (given.HasFile)
-            throw new FlagException($"'{given.File}' is no flag; etcd's URL stands behind --from");
+            throw new ConfigurationException($"'{given.File}' is no flag; etcd's URL stands behind --from");
         if (given.Has("cert") != given.Has("key"))
-            throw new FlagException("--cert and --key go together");
+            throw new ConfigurationException("--cert and --key go together");
         if (given.Has("user") != given.Has("password-file"))
-            throw new FlagException("--user and --password-file go together");
+            throw new ConfigurationException("--user and --password-file go together");
         if (given.Has("listen-status-urls") && !given.Has("switch-file"))
-            throw new FlagException("--listen-status-urls goes with --switch-file");
+            throw new ConfigurationException("--listen-status-urls goes with --switch-file");
         return
         [
             .. (given.TextOrNull("from") ?? "")
@@ -168,7 +169,9 @@ static class MigrateCommand
                 .Select(text =>
                     Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
                         ? url
-                        : throw new FlagException("--from must be a client URL of etcd, such as https://127.0.0.1:2379")
+                        : throw new ConfigurationException(
+                            "--from must be a client URL of etcd, such as https://127.0.0.1:2379"
+                        )
                 ),
         ];
     }
@@ -198,7 +201,7 @@ static class MigrateCommand
         Uri.TryCreate(given.TextOrNull("listen-status-urls") ?? "http://127.0.0.1:2385", UriKind.Absolute, out var url)
         && url.Scheme is "http"
             ? url
-            : throw new FlagException("--listen-status-urls must be an address such as http://127.0.0.1:2385");
+            : throw new ConfigurationException("--listen-status-urls must be an address such as http://127.0.0.1:2385");
 
     /// <summary>Null where nobody has said that this is a pod.</summary>
     static PodIdentity? OwnPod()
@@ -213,12 +216,12 @@ static class MigrateCommand
     static ServerOptions MemberOf(CommandArguments given)
     {
         if (!given.Has("data-dir"))
-            throw new FlagException("--data-dir is missing: say where the store's data shall be");
+            throw new ConfigurationException("--data-dir is missing: say where the store's data shall be");
         var flags = OfMember.Where(given.Has).Select(name => $"--{name}={given.Text(name)}").ToList();
         return CommandLine.Parse(flags, _ => null) switch
         {
             CommandLine.Serve serve => serve.Options,
-            CommandLine.Wrong wrong => throw new FlagException(wrong.Message),
+            CommandLine.Wrong wrong => throw new ConfigurationException(wrong.Message),
             _ => throw new System.Diagnostics.UnreachableException(),
         };
     }

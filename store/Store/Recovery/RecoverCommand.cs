@@ -1,4 +1,5 @@
 using System.Globalization;
+using Store.Protocol;
 using Store.Raft;
 using Store.Server;
 using Store.Storage;
@@ -41,12 +42,12 @@ static class RecoverCommand
                 return 0;
             }
             if (given.HasFile)
-                throw new FlagException($"'{given.File}' is no flag; a folder stands behind --data-dir");
+                throw new ConfigurationException($"'{given.File}' is no flag; a folder stands behind --data-dir");
             if (given.Texts("data-dir") is { Count: > 1 } several)
                 return Compare(several, given, output) ? 0 : 1;
             return Recover(given, input, output) ? 0 : 1;
         }
-        catch (Exception e) when (e is FlagException or StorageException or BootException)
+        catch (Exception e) when (e is ConfigurationException or StorageException or BootException)
         {
             error.WriteLine($"{Name}: {e.Message}");
             return 1;
@@ -57,7 +58,7 @@ static class RecoverCommand
     static bool Compare(IReadOnlyList<string> directories, CommandArguments given, TextWriter output)
     {
         if (given.Has("wal-dir") || given.Has("yes"))
-            throw new FlagException(
+            throw new ConfigurationException(
                 "several data directories are only compared: take --wal-dir and --yes away, or give the one"
                     + " --data-dir to go on with"
             );

@@ -1,3 +1,4 @@
+using Store.Protocol;
 using Store.Raft;
 using Store.Server;
 using Store.State;
@@ -71,7 +72,8 @@ static class SalvageCommand
                 Salvage(given, output);
             return 0;
         }
-        catch (Exception e) when (e is FlagException or StorageException or BootException or StateFormatException)
+        catch (Exception e)
+            when (e is ConfigurationException or StorageException or BootException or StateFormatException)
         {
             error.WriteLine($"{Name}: {e.Message}");
             return 1;
@@ -102,13 +104,17 @@ static class SalvageCommand
     static void Validate(CommandArguments given)
     {
         if (given.HasFile)
-            throw new FlagException($"unexpected argument '{given.File}'; use --data-dir DIR --output-dir NEW");
+            throw new ConfigurationException(
+                $"unexpected argument '{given.File}'; use --data-dir DIR --output-dir NEW"
+            );
         if (given.Texts("data-dir").Count > 1)
-            throw new FlagException("salvage each --data-dir into its own --output-dir, then compare the reports");
+            throw new ConfigurationException(
+                "salvage each --data-dir into its own --output-dir, then compare the reports"
+            );
         if (!given.Has("output-dir"))
-            throw new FlagException("--output-dir is required: the new data directory to create");
+            throw new ConfigurationException("--output-dir is required: the new data directory to create");
         if (given.Output is not ("simple" or "json"))
-            throw new FlagException($"--write-out must be simple or json, not '{given.Output}'");
+            throw new ConfigurationException($"--write-out must be simple or json, not '{given.Output}'");
         _ = given.Number("bump-revision");
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Store.Agent;
+using Store.Protocol;
 using Store.Server;
 using Store.State;
 
@@ -31,19 +32,19 @@ sealed class BackupSource
     }
 
     /// <summary>Null without --from.</summary>
-    /// <exception cref="FlagException">Flags do not fit together.</exception>
+    /// <exception cref="ConfigurationException">Flags do not fit together.</exception>
     public static BackupSource? Of(CommandArguments arguments)
     {
         if (!arguments.Has("from"))
         {
             if (Flags.Except(SnapshotFile.Flags).FirstOrDefault(arguments.Has) is { } stray)
-                throw new FlagException($"--{stray} goes with --from, a location of backups");
+                throw new ConfigurationException($"--{stray} goes with --from, a location of backups");
             return null;
         }
         if (arguments.HasFile)
-            throw new FlagException("there are a file and --from; give one of them");
+            throw new ConfigurationException("there are a file and --from; give one of them");
         if (SnapshotFile.Flags.Except(Flags).FirstOrDefault(arguments.Has) is { } ofFile)
-            throw new FlagException($"--{ofFile} goes with a file at a URL, and not with --from");
+            throw new ConfigurationException($"--{ofFile} goes with a file at a URL, and not with --from");
         return new(arguments, LocationFlags.Read(arguments, "from"), TargetOf(arguments));
     }
 
@@ -121,7 +122,7 @@ sealed class BackupSource
     static RecoveryTarget TargetOf(CommandArguments arguments)
     {
         if (arguments.Has("to-time") && arguments.Has("to-revision"))
-            throw new FlagException("give --to-time or --to-revision, not both");
+            throw new ConfigurationException("give --to-time or --to-revision, not both");
         if (arguments.Number("to-revision") is { } revision)
             return new RecoveryTarget.Revision(revision);
         if (arguments.TextOrNull("to-time") is not { } text)
@@ -132,7 +133,7 @@ sealed class BackupSource
             && (text.EndsWith('Z') || text.LastIndexOfAny(['+', '-']) > text.IndexOf('T', StringComparison.Ordinal))
             && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
             ? new RecoveryTarget.Time(time)
-            : throw new FlagException(
+            : throw new ConfigurationException(
                 "--to-time must be a time with its zone, such as 2026-11-27T20:34:00Z or"
                     + $" 2026-11-27T21:34:00+01:00, not '{text}'"
             );

@@ -1,4 +1,5 @@
 using Store.Agent;
+using Store.Protocol;
 using Store.Server;
 using Store.State;
 using Store.Storage;
@@ -93,7 +94,7 @@ static class SnapshotCommand
             output.WriteLine(Answer(arguments));
             return 0;
         }
-        catch (Exception e) when (e is FlagException or BootException or StorageException or BackupException)
+        catch (Exception e) when (e is ConfigurationException or BootException or StorageException or BackupException)
         {
             error.WriteLine("store: " + e.Message);
             return 1;
@@ -120,7 +121,7 @@ static class SnapshotCommand
                 )
             ),
             [] or ["--help" or "-h" or "help"] => Help,
-            [var other, ..] => throw new FlagException(
+            [var other, ..] => throw new ConfigurationException(
                 $"unknown command 'snapshot {other}': it is 'snapshot status' or 'snapshot restore'; see store"
                     + " snapshot --help"
             ),
@@ -189,13 +190,13 @@ static class SnapshotCommand
         var bump = arguments.Number("bump-revision") ?? RestoreOptions.Default.BumpRevision;
         var mark = arguments.Boolean("mark-compacted") ?? bump > 0;
         if (bump > 0 != mark)
-            throw new FlagException(
+            throw new ConfigurationException(
                 "--mark-compacted and a --bump-revision above 0 go together: without the mark watchers would"
                     + " wait for revisions that nobody writes"
             );
         var above = arguments.Number("above-revision") ?? 0;
         if (above > 0 && bump == 0)
-            throw new FlagException(
+            throw new ConfigurationException(
                 "--above-revision goes with a --bump-revision above 0: what is restored has to differ from"
                     + " what was handed out"
             );

@@ -1,4 +1,5 @@
 using Store.Agent;
+using Store.Protocol;
 using Store.Server;
 using Store.Storage;
 
@@ -24,7 +25,7 @@ sealed class SnapshotFile : IDisposable
     SnapshotFile(string name, string path, RestoreScratch? scratch) =>
         (this.name, this.path, this.scratch) = (name, path, scratch);
 
-    /// <exception cref="FlagException">Flags do not fit together.</exception>
+    /// <exception cref="ConfigurationException">Flags do not fit together.</exception>
     /// <exception cref="BackupException">It cannot be had, or does not fit onto the disk.</exception>
     public static SnapshotFile Of(CommandArguments arguments, string dataDirectory)
     {
@@ -38,7 +39,7 @@ sealed class SnapshotFile : IDisposable
             : url.Scheme is "http" or "https" ? [.. OfUrl, "scratch-dir"]
             : Flags.Except(OfUrl).ToList();
         if (Flags.Except(fitting).FirstOrDefault(arguments.Has) is { } stray)
-            throw new FlagException($"--{stray} does not go with the file {from}");
+            throw new ConfigurationException($"--{stray} does not go with the file {from}");
         if (url is null)
         {
             if (File.Exists(from))
@@ -76,7 +77,7 @@ sealed class SnapshotFile : IDisposable
                 CancellationToken.None
             );
         if (LocationFlags.Read(arguments, "the file", arguments.File) is not LocationOptions.Server place)
-            throw new FlagException($"the file {arguments.File} is on this machine: give its path");
+            throw new ConfigurationException($"the file {arguments.File} is on this machine: give its path");
         var at = place.Prefix.LastIndexOf('/');
         var folder = place with { Prefix = at < 0 ? "" : place.Prefix[..at] };
         return download.SaveAsync(folder, place.Prefix[(at + 1)..], CancellationToken.None);

@@ -462,7 +462,7 @@ public class FlagTests
     [InlineData("1x", null)]
     [InlineData("", null)]
     public void Durations_are_read_as_Go_reads_them(string text, int? milliseconds) =>
-        Assert.Equal(milliseconds, (int?)FlagSyntax.Duration(text)?.TotalMilliseconds);
+        Assert.Equal(milliseconds, (int?)GoDuration.Parse(text)?.TotalMilliseconds);
 
     [Theory]
     [InlineData("0", "0s")]
@@ -473,7 +473,7 @@ public class FlagTests
     [InlineData("20us", "20µs")]
     [InlineData("-5s", "-5s")]
     public void Durations_are_written_as_Go_writes_them(string given, string expected) =>
-        Assert.Equal(expected, FlagSyntax.Duration(FlagSyntax.Duration(given)!.Value));
+        Assert.Equal(expected, GoDuration.Format(GoDuration.Parse(given)!.Value));
 
     [Theory]
     [InlineData("--version")]
@@ -503,7 +503,7 @@ public class FlagTests
                 {
                     FlagKind.Boolean => FlagSyntax.Boolean(flag.Default) is not null,
                     FlagKind.Number => FlagSyntax.Number(flag.Default) is not null,
-                    FlagKind.Duration => FlagSyntax.Duration(flag.Default) is not null,
+                    FlagKind.Duration => GoDuration.Parse(flag.Default) is not null,
                     FlagKind.Size => FlagSyntax.Size(flag.Default) is not null,
                     _ => true,
                 },

@@ -1,3 +1,4 @@
+using Store.Protocol;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -74,7 +75,10 @@ public sealed class MemoryBudgetTests
     public void A_budget_that_cannot_be_kept_is_rejected_with_advice(long limit, string flag, string message)
     {
         var flags = FlagValues.Parse([flag], _ => null);
-        Assert.Equal(message, Assert.Throws<FlagException>(() => MemoryFlags.Read(flags, new(limit * MiB))).Message);
+        Assert.Equal(
+            message,
+            Assert.Throws<ConfigurationException>(() => MemoryFlags.Read(flags, new(limit * MiB))).Message
+        );
     }
 
     [Fact]

@@ -175,7 +175,7 @@ public sealed class SlowWriteTests
             .EnumerateArray()
         let text = step.GetString()!
         let blank = text.LastIndexOf(' ')
-        select (text[..blank], FlagSyntax.Duration(text[(blank + 1)..])!.Value);
+        select (text[..blank], GoDuration.Parse(text[(blank + 1)..])!.Value);
 
     /// <summary>One gRPC message, the second half of it later.</summary>
     sealed class SlowMessage : HttpContent

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using LocalCluster;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -138,7 +139,9 @@ public class DiscoveryTests
         await Assert.ThrowsAsync<HttpRequestException>(() => HealthAsync(tls with { CertFile = "", KeyFile = "" }));
         Assert.Equal(
             "--discovery-cacert /nowhere: no such file",
-            Assert.Throws<FlagException>(() => DiscoveryTls.Open(tls with { AuthorityFile = "/nowhere" })).Message
+            Assert
+                .Throws<ConfigurationException>(() => DiscoveryTls.Open(tls with { AuthorityFile = "/nowhere" }))
+                .Message
         );
     }
 

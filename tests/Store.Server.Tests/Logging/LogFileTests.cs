@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
+using Store.Protocol;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -152,7 +153,7 @@ public sealed class LogFileTests : IDisposable
     public void A_file_that_cannot_be_written_is_one_clear_line() =>
         Assert.StartsWith(
             "--log-outputs /proc/nowhere/log cannot be written: ",
-            Assert.Throws<FlagException>(() => LogFile.Open("/proc/nowhere/log", null, time)).Message,
+            Assert.Throws<ConfigurationException>(() => LogFile.Open("/proc/nowhere/log", null, time)).Message,
             StringComparison.Ordinal
         );
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -37,7 +38,7 @@ static class AuthTokenFlags
         if (!given.TryGetValue("sign-method", out var method))
             throw Wrong("jwt needs sign-method, for example sign-method=RS256");
         var life = given.TryGetValue("ttl", out var ttl)
-            ? FlagSyntax.Duration(ttl)
+            ? GoDuration.Parse(ttl)
             : new AuthTokenOptions().SignedTimeToLive;
         if (life is not { } timeToLive || timeToLive <= TimeSpan.Zero || timeToLive > LongestLife)
             throw Wrong($"ttl must be a duration above zero such as 10m, at most 87600h, not '{ttl}'");
@@ -75,5 +76,5 @@ static class AuthTokenFlags
 
     static byte[]? Contents(string? file) => file is null ? null : File.ReadAllBytes(file);
 
-    static FlagException Wrong(string why) => new($"--auth-token: {why}");
+    static ConfigurationException Wrong(string why) => new($"--auth-token: {why}");
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -91,7 +92,7 @@ public abstract record CommandLine
                 return new Print(ServerVersion.Text);
             return flags.Boolean("help") ? new Print(Help()) : new Serve(ServerOptionsReader.Read(flags));
         }
-        catch (FlagException exception)
+        catch (ConfigurationException exception)
         {
             return new Wrong(exception.Message);
         }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Store.Protocol;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -57,7 +58,7 @@ static class ConfigFile
     /// <summary>Each value under the name of its flag, in the form that the flag takes.</summary>
     /// <param name="notices">What is passed over: etcd takes what it does not know, and sample files hold keys of
     /// versions long gone.</param>
-    /// <exception cref="FlagException">The file cannot be read, is not such YAML, or has a setting of security that
+    /// <exception cref="ConfigurationException">The file cannot be read, is not such YAML, or has a setting of security that
     /// is not known: passed over, it would let in whom it was to keep out.</exception>
     public static IEnumerable<(Flag Flag, string Value)> Read(string path, ICollection<string> notices) =>
         Read(path, new(Name: "", Prefix: ""), Root(path), notices);
@@ -101,7 +102,7 @@ static class ConfigFile
     {
         var hint = FlagTable.Nearest(flagName) is { } nearest ? $"; did you mean {nearest}?" : "";
         if (!IsEmpty(node) && IsOfSecurity(name))
-            throw new FlagException($"{where} is not known, and may be there to keep somebody out{hint}");
+            throw new ConfigurationException($"{where} is not known, and may be there to keep somebody out{hint}");
         notices.Add($"{where} is not known and has no effect{hint}");
     }
 
@@ -125,22 +126,26 @@ static class ConfigFile
             return yaml.Documents is []
                 ? []
                 : yaml.Documents[0].RootNode as YamlMappingNode
-                    ?? throw new FlagException($"--config-file {path} must hold keys and values, such as \"name: s1\"");
+                    ?? throw new ConfigurationException(
+                        $"--config-file {path} must hold keys and values, such as \"name: s1\""
+                    );
         }
         catch (YamlException exception)
         {
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--config-file {path} is not YAML at line {exception.Start.Line}: {exception.Message}"
             );
         }
         // YamlDotNet reports some syntax errors with these, and without a position.
         catch (Exception exception) when (exception is ArgumentException or InvalidOperationException)
         {
-            throw new FlagException($"--config-file {path} is not valid YAML; check its brackets and indentation");
+            throw new ConfigurationException(
+                $"--config-file {path} is not valid YAML; check its brackets and indentation"
+            );
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new FlagException($"--config-file {path} cannot be read: {exception.Message}");
+            throw new ConfigurationException($"--config-file {path} cannot be read: {exception.Message}");
         }
     }
 
@@ -155,7 +160,7 @@ static class ConfigFile
                 ',',
                 list.Children.Cast<YamlScalarNode>().Select(item => item.Value)
             ),
-            _ => throw new FlagException(
+            _ => throw new ConfigurationException(
                 $"--config-file {path}: {name} at line {node.Start.Line} must be a value, not a section"
             ),
         };

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -12,7 +13,7 @@ static class DiscoveryFlags
     {
         var chosen = Ways.Where(way => flags.Text(way).Length > 0).ToArray();
         if (chosen.Length > 1)
-            throw new FlagException(
+            throw new ConfigurationException(
                 "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\","
                     + " \"discovery\", \"discovery-endpoints\" or \"discovery-srv\""
             );
@@ -20,9 +21,11 @@ static class DiscoveryFlags
         if (flags.Text("discovery-srv") is { Length: > 0 } domain)
             return new DiscoveryOptions.Srv(domain.TrimEnd('.'), flags.Text("discovery-srv-name"));
         if (flags.Text("discovery-endpoints") is not { Length: > 0 } endpoints)
-            return token.Length == 0 ? null : throw new FlagException("--discovery-token needs --discovery-endpoints");
+            return token.Length == 0
+                ? null
+                : throw new ConfigurationException("--discovery-token needs --discovery-endpoints");
         if (token.Length == 0)
-            throw new FlagException("--discovery-endpoints needs --discovery-token");
+            throw new ConfigurationException("--discovery-endpoints needs --discovery-token");
         var tls = Tls(flags);
         // As in etcd, what has no scheme is in clear unless something asks for TLS.
         var secured = !flags.Boolean("discovery-insecure-transport") || tls != DiscoveryTlsOptions.None;
@@ -50,7 +53,7 @@ static class DiscoveryFlags
         );
         return tls.CertFile.Length > 0 == tls.KeyFile.Length > 0
             ? tls
-            : throw new FlagException("--discovery-cert and --discovery-key must be given together");
+            : throw new ConfigurationException("--discovery-cert and --discovery-key must be given together");
     }
 
     static Uri Endpoint(string text, string scheme) =>
@@ -60,7 +63,9 @@ static class DiscoveryFlags
             out var url
         ) && url.Scheme is "http" or "https"
             ? url
-            : throw new FlagException($"'{text}' in --discovery-endpoints is not a URL such as http://10.0.0.1:2379");
+            : throw new ConfigurationException(
+                $"'{text}' in --discovery-endpoints is not a URL such as http://10.0.0.1:2379"
+            );
 }
 
 /// <summary>How the members of a new cluster find each other.</summary>

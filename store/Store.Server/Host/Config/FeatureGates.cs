@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -31,7 +32,7 @@ static class FeatureGates
     ];
 
     /// <summary>The gates that are given, by name or with all of their stage.</summary>
-    /// <exception cref="FlagException">The value has another form, or names a gate that does not exist.</exception>
+    /// <exception cref="ConfigurationException">The value has another form, or names a gate that does not exist.</exception>
     public static Dictionary<string, bool> Read(FlagValues flags)
     {
         var gates = new Dictionary<string, bool>(StringComparer.Ordinal);
@@ -60,7 +61,7 @@ static class FeatureGates
             ? $"; did you mean {nearest}?"
             : "";
 
-    static FlagException Unreadable(string message) => new($"--{Flag}: {message}");
+    static ConfigurationException Unreadable(string message) => new($"--{Flag}: {message}");
 
     public static ImmutableArray<FeatureGate> All(FlagValues flags)
     {

@@ -25,6 +25,3 @@ sealed record Flag(string Name, FlagKind Kind, string Default, string Help, stri
     /// <summary>The name in the environment, without prefix: data-dir is ETCD_DATA_DIR and STORE_DATA_DIR.</summary>
     public string EnvironmentName => Name.Replace('-', '_').ToUpperInvariant();
 }
-
-/// <summary>A flag value that cannot be used; the message is the one line to print.</summary>
-public sealed class FlagException(string message) : Exception(message);

@@ -1,3 +1,5 @@
+using Store.Protocol;
+
 namespace Store.Server;
 
 /// <summary>
@@ -18,7 +20,7 @@ sealed class FlagValues
     /// Takes the forms that Go's flag package takes: -name value, --name value, --name=value; a boolean stands alone or
     /// with =value.
     /// </summary>
-    /// <exception cref="FlagException">A flag is unknown, or its value is missing or malformed.</exception>
+    /// <exception cref="ConfigurationException">A flag is unknown, or its value is missing or malformed.</exception>
     public static FlagValues Parse(IReadOnlyList<string> arguments, Func<string, string?> environment)
     {
         var values = new FlagValues();
@@ -30,7 +32,7 @@ sealed class FlagValues
         {
             var flag = FlagTable.ByName[name];
             if (flag.NotYet is { } feature && value != flag.Default)
-                throw new FlagException(
+                throw new ConfigurationException(
                     $"--{name} {value} is not supported by this version yet ({feature}); remove the flag"
                 );
         }
@@ -53,7 +55,7 @@ sealed class FlagValues
 
     public long Number(string name) => FlagSyntax.Number(Text(name))!.Value;
 
-    public TimeSpan Duration(string name) => FlagSyntax.Duration(Text(name))!.Value;
+    public TimeSpan Duration(string name) => GoDuration.Parse(Text(name))!.Value;
 
     public long Size(string name) => FlagSyntax.Size(Text(name))!.Value;
 
@@ -63,7 +65,7 @@ sealed class FlagValues
         var value = Number(name);
         return value >= min && value <= max
             ? (int)value
-            : throw new FlagException($"--{name} must be between {min} and {max}, not {value}");
+            : throw new ConfigurationException($"--{name} must be between {min} and {max}, not {value}");
     }
 
     /// <summary>
@@ -91,7 +93,7 @@ sealed class FlagValues
                     break;
                 }
                 if (onCommandLine.Contains(flag.NewName ?? flag.Name))
-                    throw new FlagException(
+                    throw new ConfigurationException(
                         "conflicting environment variable is shadowed by corresponding command-line flag"
                             + $" (either unset environment variable or disable flag): {variable}"
                     );
@@ -125,7 +127,7 @@ sealed class FlagValues
                 : argument.StartsWith('-') ? argument[1..]
                 : "";
             if (name.Length == 0)
-                throw new FlagException($"'{argument}' is not a valid flag; see --help");
+                throw new ConfigurationException($"'{argument}' is not a valid flag; see --help");
 
             string? value = null;
             if (name.IndexOf('=', StringComparison.Ordinal) is >= 0 and var equals)
@@ -138,7 +140,7 @@ sealed class FlagValues
                 value = "true";
             if (value is null && ++i < arguments.Count)
                 value = arguments[i];
-            Set(flag, value ?? throw new FlagException($"--{name} needs a value"), "--" + name);
+            Set(flag, value ?? throw new ConfigurationException($"--{name} needs a value"), "--" + name);
         }
     }
 
@@ -148,12 +150,12 @@ sealed class FlagValues
         {
             FlagKind.Boolean => (FlagSyntax.Boolean(value) is not null, "true or false"),
             FlagKind.Number => (FlagSyntax.Number(value) is not null, "a whole number"),
-            FlagKind.Duration => (FlagSyntax.Duration(value) is not null, "a duration such as 500ms, 5s or 1h30m"),
+            FlagKind.Duration => (GoDuration.Parse(value) is not null, "a duration such as 500ms, 5s or 1h30m"),
             FlagKind.Size => (FlagSyntax.Size(value) is not null, "a size such as 512MiB or 2GiB"),
             _ => (true, ""),
         };
         if (!valid)
-            throw new FlagException($"invalid value \"{value}\" for {source}: expected {form}");
+            throw new ConfigurationException($"invalid value \"{value}\" for {source}: expected {form}");
         if (flag.NewName is not { } name)
         {
             // As in etcd each of these adds to the ones before; of others the last counts.
@@ -170,8 +172,8 @@ sealed class FlagValues
         }
     }
 
-    static FlagException Unknown(string name) =>
-        new FlagException(
+    static ConfigurationException Unknown(string name) =>
+        new ConfigurationException(
             FlagTable.Nearest(name) is { } nearest
                 ? $"unknown flag --{name}; did you mean --{nearest}?"
                 : $"unknown flag --{name}; see --help"

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -18,9 +19,11 @@ static class LogFlags
                 .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
         ];
         if (outputs.IsEmpty)
-            throw new FlagException("--log-outputs must not be empty");
+            throw new ConfigurationException("--log-outputs must not be empty");
         if (outputs.Length > 1 && outputs.Contains("default"))
-            throw new FlagException("--log-outputs: 'default' stands alone; name stderr or stdout beside files");
+            throw new ConfigurationException(
+                "--log-outputs: 'default' stands alone; name stderr or stdout beside files"
+            );
         if (outputs.Contains(Journal))
         {
             flags.Notice($"--log-outputs {Journal}: lines go to standard error, from where systemd takes them");
@@ -28,7 +31,7 @@ static class LogFlags
         }
         var rotates = flags.Boolean("enable-log-rotation");
         if (rotates && !outputs.Any(LogOptions.IsFile))
-            throw new FlagException("--enable-log-rotation needs a file in --log-outputs");
+            throw new ConfigurationException("--enable-log-rotation needs a file in --log-outputs");
         return new()
         {
             Level = Level(flags.Text("log-level")),
@@ -46,7 +49,9 @@ static class LogFlags
             "warn" => LogLevel.Warning,
             "error" => LogLevel.Error,
             "dpanic" or "panic" or "fatal" => LogLevel.Critical,
-            _ => throw new FlagException($"--log-level must be debug, info, warn, error, panic or fatal, not '{name}'"),
+            _ => throw new ConfigurationException(
+                $"--log-level must be debug, info, warn, error, panic or fatal, not '{name}'"
+            ),
         };
 
     /// <summary>etcd's JSON: maxsize in MiB (0 is 100), maxage in days and maxbackups in files (0 is no limit),
@@ -73,7 +78,7 @@ static class LogFlags
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException or FormatException)
         {
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--log-rotation-config-json is not such JSON as {{\"maxsize\": 100, \"maxage\": 0,"
                     + $" \"maxbackups\": 0}}: {exception.Message}"
             );

@@ -1,3 +1,5 @@
+using Store.Protocol;
+
 namespace Store.Server;
 
 /// <summary>The flags that limit the member's memory; etcd has none.</summary>
@@ -11,26 +13,26 @@ static class MemoryFlags
     {
         var least = FlagSyntax.Size(MemoryBudget.LeastBytes);
         if (available.Bytes < MemoryBudget.LeastBytes)
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"the memory limit of {available.Bytes >> 20}MiB is below the minimum of {least}; raise the"
                     + " container's memory limit"
             );
         var bytes = flags.Size(Budget);
         if (bytes is not 0 and < MemoryBudget.LeastBytes)
-            throw new FlagException($"--{Budget} must be at least {least}, not {flags.Text(Budget)}");
+            throw new ConfigurationException($"--{Budget} must be at least {least}, not {flags.Text(Budget)}");
         if (bytes > available.Bytes)
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--{Budget} {flags.Text(Budget)} is more than this process may use ({available.Bytes >> 20}MiB);"
                     + " lower it, or raise the container's memory limit"
             );
         return bytes == 0 ? available : new(bytes);
     }
 
-    /// <exception cref="FlagException">Requests of that size do not fit into the budget.</exception>
+    /// <exception cref="ConfigurationException">Requests of that size do not fit into the budget.</exception>
     public static int Fitting(int requestBytesMax, MemoryBudget memory) =>
         requestBytesMax <= memory.RequestBytes
             ? requestBytesMax
-            : throw new FlagException(
+            : throw new ConfigurationException(
                 $"--max-request-bytes {requestBytesMax} is too large for {memory.Bytes >> 20}MiB of memory; lower it"
                     + $" to {memory.RequestBytes}, or raise the memory limit"
             );

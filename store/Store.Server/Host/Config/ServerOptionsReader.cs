@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -24,11 +25,13 @@ static class ServerOptionsReader
     public static ServerOptions Read(FlagValues flags)
     {
         if (flags.Has("listen-client-urls") && !flags.Has("advertise-client-urls") && !flags.FromFile)
-            throw new FlagException("--advertise-client-urls is required when --listen-client-urls is set explicitly");
+            throw new ConfigurationException(
+                "--advertise-client-urls is required when --listen-client-urls is set explicitly"
+            );
 
         var name = flags.Text("name");
         if (name.Length == 0)
-            throw new FlagException("--name must not be empty");
+            throw new ConfigurationException("--name must not be empty");
         var (clientTls, peerTls) = (TlsFlags.Clients(flags), TlsFlags.Peers(flags));
         var (clientUrls, peerUrls) = (
             ListenUrls(flags, "listen-client-urls", clientTls, "client"),
@@ -43,7 +46,9 @@ static class ServerOptionsReader
         {
             "new" => InitialClusterState.New,
             "existing" => InitialClusterState.Existing,
-            var other => throw new FlagException($"--initial-cluster-state must be 'new' or 'existing', not '{other}'"),
+            var other => throw new ConfigurationException(
+                $"--initial-cluster-state must be 'new' or 'existing', not '{other}'"
+            ),
         };
         var (cluster, flaw) = InitialCluster(flags, new(name, advertised), state);
 
@@ -123,7 +128,7 @@ static class ServerOptionsReader
         string[] stages = ["write-only", "write-only-skip-check", "write-only-drop-data", "gone"];
         var stage = flags.Text("v2-deprecation");
         if (!flags.FromFile && !stages.Contains(stage, StringComparer.Ordinal))
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"invalid value \"{stage}\" for flag -v2-deprecation: there is no v2 store; remove the flag, or use"
                     + $" one of {string.Join(", ", stages)}"
             );
@@ -134,7 +139,7 @@ static class ServerOptionsReader
         var value = flags.Text(name);
         return allowed.Contains(value)
             ? value
-            : throw new FlagException($"--{name} must be one of {string.Join(", ", allowed!)}, not '{value}'");
+            : throw new ConfigurationException($"--{name} must be one of {string.Join(", ", allowed!)}, not '{value}'");
     }
 
     /// <summary>As in etcd a cost that there is not gives the default.</summary>
@@ -161,11 +166,11 @@ static class ServerOptionsReader
         var heartbeat = flags.Number("heartbeat-interval", 1, ElectionTimeoutMaxMs);
         var election = flags.Number("election-timeout", 1, int.MaxValue);
         if (election < 5 * heartbeat)
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--election-timeout[{election}ms] should be at least as 5 times as --heartbeat-interval[{heartbeat}ms]"
             );
         if (election > ElectionTimeoutMaxMs)
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--election-timeout[{election}ms] is too long, and should be set less than {ElectionTimeoutMaxMs}ms"
             );
         return (heartbeat, election);
@@ -176,7 +181,7 @@ static class ServerOptionsReader
     {
         const string name = "watch-progress-notify-interval";
         var least = TimeSpan.FromMilliseconds(100);
-        return flags.Duration(name) <= TimeSpan.Zero ? FlagSyntax.Duration(FlagTable.ByName[name].Default)!.Value
+        return flags.Duration(name) <= TimeSpan.Zero ? GoDuration.Parse(FlagTable.ByName[name].Default)!.Value
             : flags.Duration(name) < least ? Raised(flags, name, least)
             : Lowered(flags, name);
     }
@@ -195,7 +200,7 @@ static class ServerOptionsReader
         if (given <= LongestTimer)
             return given;
         flags.Notice(
-            $"--{name} {flags.Text(name)} is lowered to {FlagSyntax.Duration(LongestTimer)}, the most that there is"
+            $"--{name} {flags.Text(name)} is lowered to {GoDuration.Format(LongestTimer)}, the most that there is"
         );
         return LongestTimer;
     }
@@ -205,12 +210,12 @@ static class ServerOptionsReader
     {
         var given = flags.Duration(name);
         if (given > LongestPeriod)
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--{name} must be at most {LongestPeriod.TotalHours:0}h (10 years), not {flags.Text(name)}"
             );
         if (given >= least)
             return given;
-        flags.Notice($"--{name} {flags.Text(name)} is raised to {FlagSyntax.Duration(least)}, the least that there is");
+        flags.Notice($"--{name} {flags.Text(name)} is raised to {GoDuration.Format(least)}, the least that there is");
         return least;
     }
 
@@ -224,7 +229,7 @@ static class ServerOptionsReader
         {
             return number switch
             {
-                null or < 0 => throw new FlagException(
+                null or < 0 => throw new ConfigurationException(
                     $"--auto-compaction-retention must be a number of revisions in the revision mode, not '{text}'"
                 ),
                 0 => (AutoCompactionMode.Off, default, 0),
@@ -232,13 +237,13 @@ static class ServerOptionsReader
             };
         }
 
-        if ((number is { } count ? count : FlagSyntax.Duration(text)?.TotalHours) > LongestPeriod.TotalHours)
-            throw new FlagException(
+        if ((number is { } count ? count : GoDuration.Parse(text)?.TotalHours) > LongestPeriod.TotalHours)
+            throw new ConfigurationException(
                 $"--auto-compaction-retention must be at most {LongestPeriod.TotalHours:0}h (10 years), not '{text}'"
             );
-        var period = number is { } hours and >= 0 ? TimeSpan.FromHours(hours) : FlagSyntax.Duration(text);
+        var period = number is { } hours and >= 0 ? TimeSpan.FromHours(hours) : GoDuration.Parse(text);
         if (period is not { Ticks: >= 0 } time)
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--auto-compaction-retention must be hours or a duration such as 30m, not '{text}'"
             );
         return time == TimeSpan.Zero ? (AutoCompactionMode.Off, default, 0) : (AutoCompactionMode.Periodic, time, 0);
@@ -257,7 +262,7 @@ static class ServerOptionsReader
         {
             return (Cluster(text, state), null);
         }
-        catch (FlagException exception)
+        catch (ConfigurationException exception)
         {
             return ([], exception.Message);
         }
@@ -273,10 +278,10 @@ static class ServerOptionsReader
         {
             var equals = part.IndexOf('=', StringComparison.Ordinal);
             if (equals < 0 || (equals == 0 && state == InitialClusterState.New))
-                throw new FlagException($"--initial-cluster must be name=url,..., '{part}' is not");
+                throw new ConfigurationException($"--initial-cluster must be name=url,..., '{part}' is not");
             var url = Url("initial-cluster", part[(equals + 1)..]);
             if (members.Values.Any(urls => urls.Contains(url)))
-                throw new FlagException($"--initial-cluster has the duplicate url {url}");
+                throw new ConfigurationException($"--initial-cluster has the duplicate url {url}");
             if (!members.TryGetValue(part[..equals], out var list))
                 members[part[..equals]] = list = [];
             list.Add(url);
@@ -291,7 +296,7 @@ static class ServerOptionsReader
         [
             .. Split(flags.Text(name)).Select(u => Url(name, u)).Order(StringComparer.Ordinal),
         ];
-        return urls.IsEmpty ? throw new FlagException($"--{name} must not be empty") : urls;
+        return urls.IsEmpty ? throw new ConfigurationException($"--{name} must not be empty") : urls;
     }
 
     static ImmutableArray<Uri> ListenUrls(FlagValues flags, string name, TlsOptions tls, string kind)
@@ -303,9 +308,9 @@ static class ServerOptionsReader
                 && !IPAddress.TryParse(url.Host.Trim('[', ']'), out _)
                 && url.Host != "localhost"
             )
-                throw new FlagException($"expected IP in URL for binding ({url.OriginalString}) in --{name}");
+                throw new ConfigurationException($"expected IP in URL for binding ({url.OriginalString}) in --{name}");
         if (urls.IsEmpty && name is not ("listen-metrics-urls" or "listen-client-http-urls"))
-            throw new FlagException($"--{name} must not be empty");
+            throw new ConfigurationException($"--{name} must not be empty");
         TlsFlags.Require(tls, urls, kind);
         return urls;
     }
@@ -313,7 +318,7 @@ static class ServerOptionsReader
     static string Url(string flag, string text)
     {
         var url = WithoutBrackets(text);
-        return WhyNoUrl(url, $"--{flag}") is { } flaw ? throw new FlagException(flaw) : url;
+        return WhyNoUrl(url, $"--{flag}") is { } flaw ? throw new ConfigurationException(flaw) : url;
     }
 
     /// <summary>Go takes [10.0.0.1] for 10.0.0.1. Manifests that serve both families write https://[$(POD_IP)]:2379, as

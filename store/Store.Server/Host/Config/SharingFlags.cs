@@ -1,3 +1,5 @@
+using Store.Protocol;
+
 namespace Store.Server;
 
 /// <summary>The flags of how clients share a member; etcd has none of them.</summary>
@@ -13,7 +15,7 @@ static class SharingFlags
             AnswerTimeout =
                 timeout >= TimeSpan.FromSeconds(1) && timeout <= TimeSpan.FromDays(1)
                     ? timeout
-                    : throw new FlagException(
+                    : throw new ConfigurationException(
                         $"--answer-timeout must be between 1s and 24h, not {flags.Text("answer-timeout")}"
                     ),
         };

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net.Security;
 using System.Security.Authentication;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -33,7 +34,9 @@ static class TlsFlags
     {
         var (names, hosts) = (List(flags, namesFlag), List(flags, hostsFlag));
         return names.Length > 0 && hosts.Length > 0
-            ? throw new FlagException($"--{namesFlag} and --{hostsFlag} are mutually exclusive; give one of them")
+            ? throw new ConfigurationException(
+                $"--{namesFlag} and --{hostsFlag} are mutually exclusive; give one of them"
+            )
             : options with
             {
                 AllowedCommonNames = names,
@@ -45,7 +48,7 @@ static class TlsFlags
     public static void Require(TlsOptions tls, IEnumerable<Uri> urls, string kind)
     {
         if (!tls.IsConfigured && urls.FirstOrDefault(url => url.Scheme is "https" or "unixs") is { } url)
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"TLS key/cert (--{tls.FlagPrefix}cert-file, --{tls.FlagPrefix}key-file) must be provided for"
                     + $" {kind} url {url.OriginalString} with HTTPS scheme"
             );
@@ -78,7 +81,9 @@ static class TlsFlags
         var (cert, key) = (flags.Text(certFlag), flags.Text(keyFlag));
         return cert.Length > 0 == key.Length > 0
             ? (cert, key)
-            : throw new FlagException($"--{certFlag} and --{keyFlag} must both be present[cert: {cert}, key: {key}]");
+            : throw new ConfigurationException(
+                $"--{certFlag} and --{keyFlag} must both be present[cert: {cert}, key: {key}]"
+            );
     }
 
     static (SslProtocols Protocols, ImmutableArray<TlsCipherSuite> Suites) Versions(FlagValues flags)
@@ -88,13 +93,13 @@ static class TlsFlags
             Version(flags, "tls-max-version", SslProtocols.Tls13)
         );
         if (min > max)
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"min version ({flags.Text("tls-min-version")}) is greater than max version"
                     + $" ({flags.Text("tls-max-version")})"
             );
         ImmutableArray<TlsCipherSuite> suites = [.. List(flags, "cipher-suites").Select(Suite)];
         if (min == SslProtocols.Tls13 && suites.Length > 0)
-            throw new FlagException("cipher suites cannot be configured when only TLS1.3 is enabled");
+            throw new ConfigurationException("cipher suites cannot be configured when only TLS1.3 is enabled");
         // The list is for TLS 1.2, as it is for Go: the suites of 1.3 are always there.
         if (suites.Length > 0 && max == SslProtocols.Tls13)
             suites =
@@ -113,7 +118,7 @@ static class TlsFlags
             "" => otherwise,
             "TLS1.2" => SslProtocols.Tls12,
             "TLS1.3" => SslProtocols.Tls13,
-            var other => throw new FlagException(
+            var other => throw new ConfigurationException(
                 $"unexpected TLS version \"{other}\" for --{flag}, must be one of: TLS1.2, TLS1.3"
             ),
         };
@@ -126,7 +131,7 @@ static class TlsFlags
             : name;
         return Enum.TryParse<TlsCipherSuite>(full, out var suite) && suite.ToString() == full
             ? suite
-            : throw new FlagException($"unexpected TLS cipher suite \"{name}\" in --cipher-suites");
+            : throw new ConfigurationException($"unexpected TLS cipher suite \"{name}\" in --cipher-suites");
     }
 
     static ImmutableArray<string> List(FlagValues flags, string flag) =>

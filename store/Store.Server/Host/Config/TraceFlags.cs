@@ -1,3 +1,5 @@
+using Store.Protocol;
+
 namespace Store.Server;
 
 /// <summary>The flags of traces.</summary>
@@ -14,7 +16,7 @@ static class TraceFlags
             || uri.AbsolutePath != "/"
             || address.Contains('/', StringComparison.Ordinal)
         )
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--distributed-tracing-address must be a host and a port such as localhost:4317, not '{address}'"
             );
         return new()

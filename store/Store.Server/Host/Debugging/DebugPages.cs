@@ -64,7 +64,7 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
         text.Append(
             diskWait > TimeSpan.Zero
                 ? "; a write to this member's log has been on its way to the disk for"
-                    + $" {FlagSyntax.Duration(diskWait)}\n"
+                    + $" {GoDuration.Format(diskWait)}\n"
                 : "\n"
         );
         if (requests.Count > 0)
@@ -72,7 +72,7 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
         foreach (var request in requests)
             text.Append(
                 CultureInfo.InvariantCulture,
-                $"{FlagSyntax.Duration(request.Age), -13} {request.Step, -24} {request.Bytes, 7}"
+                $"{GoDuration.Format(request.Age), -13} {request.Step, -24} {request.Bytes, 7}"
                     + $"  {request.From, -25} {request.Method} {request.Key}\n"
             );
         return text.ToString();

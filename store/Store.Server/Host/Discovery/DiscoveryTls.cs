@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Store.Protocol;
 using Store.Trust;
 
 namespace Store.Server;
@@ -16,7 +17,7 @@ sealed class DiscoveryTls(SslStreamCertificateContext? own, X509Certificate2Coll
         KeyFlag = "--discovery-key",
         AuthorityFlag = "--discovery-cacert";
 
-    /// <exception cref="FlagException">A file cannot be used.</exception>
+    /// <exception cref="ConfigurationException">A file cannot be used.</exception>
     public static DiscoveryTls Open(DiscoveryTlsOptions options)
     {
         var (cert, key, authority) = (

@@ -37,7 +37,7 @@ static class LeadershipHandover
         {
             var error = await loop.TransferLeadershipAsync(target.Id, CancellationToken.None)
                 .WaitAsync(TimeSpan.FromMilliseconds(2 * options.ElectionTimeoutMs));
-            var took = FlagSyntax.Duration(TimeProvider.System.GetElapsedTime(started));
+            var took = GoDuration.Format(TimeProvider.System.GetElapsedTime(started));
             if (error == StoreError.None)
                 Log.TransferFinished(logger, self, leader, target.Id.ToString(), took);
             else

@@ -43,7 +43,7 @@ static class StartLine
                 "auto-compaction-retention",
                 options.AutoCompactionMode == AutoCompactionMode.Revision
                     ? options.AutoCompactionRevisions.ToString()
-                    : FlagSyntax.Duration(options.AutoCompactionPeriod)
+                    : GoDuration.Format(options.AutoCompactionPeriod)
             ),
         ];
 
@@ -75,16 +75,16 @@ static class StartLine
             new("max-request-bytes", options.RequestBytesMax),
             new("max-txn-ops", options.TxnOperationsMax),
             new("max-concurrent-streams", options.StreamsPerConnectionMax),
-            new("watch-progress-notify-interval", FlagSyntax.Duration(options.WatchProgressInterval)),
-            new("warning-apply-duration", FlagSyntax.Duration(options.Warnings.Apply)),
-            new("warning-unary-request-duration", FlagSyntax.Duration(options.Warnings.Request)),
+            new("watch-progress-notify-interval", GoDuration.Format(options.WatchProgressInterval)),
+            new("warning-apply-duration", GoDuration.Format(options.Warnings.Apply)),
+            new("warning-unary-request-duration", GoDuration.Format(options.Warnings.Request)),
         ];
 
     static IEnumerable<KeyValuePair<string, object?>> Checks(ServerOptions options) =>
         [
             new("initial-corrupt-check", options.Integrity.AtStart),
-            new("corrupt-check-time-interval", FlagSyntax.Duration(options.Integrity.Interval)),
-            new("compact-check-time-interval", FlagSyntax.Duration(options.Integrity.AfterCompactionInterval)),
+            new("corrupt-check-time-interval", GoDuration.Format(options.Integrity.Interval)),
+            new("compact-check-time-interval", GoDuration.Format(options.Integrity.AfterCompactionInterval)),
             new("feature-gates", options.FeatureGates.Select(gate => $"{gate.Name}={(gate.IsOn ? "true" : "false")}")),
         ];
 
@@ -97,7 +97,7 @@ static class StartLine
                 new("discovery-endpoints", Texts(service.Endpoints)),
                 new("discovery-token", service.Token),
                 new("discovery-user", service.User),
-                new("discovery-request-timeout", FlagSyntax.Duration(service.RequestTimeout)),
+                new("discovery-request-timeout", GoDuration.Format(service.RequestTimeout)),
                 new("discovery-cert", service.Tls.CertFile),
                 new("discovery-key", service.Tls.KeyFile),
                 new("discovery-cacert", service.Tls.AuthorityFile),
@@ -107,7 +107,7 @@ static class StartLine
             _ => [],
         };
 
-    static string Milliseconds(int count) => FlagSyntax.Duration(TimeSpan.FromMilliseconds(count));
+    static string Milliseconds(int count) => GoDuration.Format(TimeSpan.FromMilliseconds(count));
 
     static IEnumerable<string> Texts(IEnumerable<Uri> urls) => urls.Select(url => url.OriginalString);
 }

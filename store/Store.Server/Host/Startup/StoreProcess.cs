@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 using Store.State;
 using Store.Storage;
 
@@ -30,7 +31,7 @@ public static class StoreProcess
         }
         catch (Exception exception)
             when (exception
-                    is FlagException
+                    is ConfigurationException
                         or BootException
                         or StorageException
                         or StateFormatException

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Store.Protocol;
 using Store.Storage;
 
 namespace Store.Server;
@@ -39,7 +40,7 @@ sealed class ClientPorts : IAsyncDisposable
     /// <summary>See <see cref="DebugSocket"/>; null until the data directory is this member's.</summary>
     public SharedPort? Debug { get; private set; }
 
-    /// <exception cref="FlagException">A port is taken, or an address is not this machine's.</exception>
+    /// <exception cref="ConfigurationException">A port is taken, or an address is not this machine's.</exception>
     public static async Task<ClientPorts> BindAsync(
         ServerOptions options,
         ILoggerFactory logging,
@@ -90,14 +91,14 @@ sealed class ClientPorts : IAsyncDisposable
                 }
                 catch (AddressInUseException)
                 {
-                    throw new FlagException(
+                    throw new ConfigurationException(
                         $"listen {Network(endPoint)} {endPoint}: bind: address already in use; stop the"
                             + $" process that holds it or change --{flag}"
                     );
                 }
                 catch (SocketException exception)
                 {
-                    throw new FlagException(
+                    throw new ConfigurationException(
                         $"listen {Network(endPoint)} {endPoint}: {exception.Message.ToLowerInvariant()}; check --{flag}"
                     );
                 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -8,7 +9,7 @@ namespace Store.Server;
 /// <param name="Listening">Null without a certificate: then no peer URL is https either.</param>
 sealed record PeerTls(TlsListening? Listening, TlsDialing Dialing)
 {
-    /// <exception cref="FlagException">A file or the address of outgoing connections cannot be used.</exception>
+    /// <exception cref="ConfigurationException">A file or the address of outgoing connections cannot be used.</exception>
     public static PeerTls Open(ServerOptions options, TimeProvider time, ILogger logger)
     {
         RequireOwn(options.PeerLocalAddress);
@@ -40,7 +41,7 @@ sealed record PeerTls(TlsListening? Listening, TlsDialing Dialing)
         }
         catch (SocketException)
         {
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--set-member-localaddr: {address}, the first IP address in --initial-advertise-peer-urls, is"
                     + " not one of this machine; remove the flag or correct the URLs"
             );

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Store.Protocol;
 using Store.Trust;
 
 namespace Store.Server;
@@ -12,7 +13,7 @@ namespace Store.Server;
 static class SelfSignedFiles
 {
     /// <summary>The options with files in place of the wish for them.</summary>
-    /// <exception cref="FlagException">The data directory cannot be written.</exception>
+    /// <exception cref="ConfigurationException">The data directory cannot be written.</exception>
     public static TlsOptions Provide(TlsOptions tls, string dataDirectory, IEnumerable<Uri> urls, TimeProvider time)
     {
         if (!tls.SelfSigned)
@@ -26,7 +27,7 @@ static class SelfSignedFiles
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--{tls.FlagPrefix}auto-tls: cannot keep a certificate in {folder}: {exception.Message}"
             );
         }

@@ -1,3 +1,5 @@
+using Store.Protocol;
+
 namespace Store.Server;
 
 /// <summary>The contents of all files of one <see cref="TlsOptions"/> at one time; null where none was given.</summary>
@@ -10,7 +12,7 @@ sealed record TlsFiles(
     byte[]? Revoked
 )
 {
-    /// <exception cref="FlagException">A file is not there or cannot be read.</exception>
+    /// <exception cref="ConfigurationException">A file is not there or cannot be read.</exception>
     public static TlsFiles Read(TlsOptions options)
     {
         var flag = "--" + options.FlagPrefix;
@@ -35,7 +37,7 @@ sealed record TlsFiles(
     static bool Same(byte[]? one, byte[]? other) => one.AsSpan().SequenceEqual(other);
 
     /// <summary>Null without a path.</summary>
-    /// <exception cref="FlagException">The file is not there or cannot be read.</exception>
+    /// <exception cref="ConfigurationException">The file is not there or cannot be read.</exception>
     public static byte[]? Contents(string flag, string path)
     {
         if (path.Length == 0)
@@ -46,11 +48,11 @@ sealed record TlsFiles(
         }
         catch (Exception exception) when (exception is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new FlagException($"{flag} {path}: no such file");
+            throw new ConfigurationException($"{flag} {path}: no such file");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new FlagException($"{flag} {path}: {exception.Message}");
+            throw new ConfigurationException($"{flag} {path}: {exception.Message}");
         }
     }
 }

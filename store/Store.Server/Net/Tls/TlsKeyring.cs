@@ -1,5 +1,6 @@
 using System.Net.Security;
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -33,7 +34,7 @@ sealed class TlsKeyring
     /// <summary>Null: the platform's own.</summary>
     public CipherSuitesPolicy? Suites { get; }
 
-    /// <exception cref="FlagException">A file cannot be used.</exception>
+    /// <exception cref="ConfigurationException">A file cannot be used.</exception>
     public static TlsKeyring Open(TlsOptions options, TimeProvider time, ILogger logger)
     {
         var keyring = new TlsKeyring(options, TlsFiles.Read(options), time, logger);
@@ -57,7 +58,7 @@ sealed class TlsKeyring
                     Refresh();
                     complaint = null;
                 }
-                catch (FlagException exception)
+                catch (ConfigurationException exception)
                 {
                     if (complaint != exception.Message)
                         Log.CertificatesKept(logger, exception.Message);
@@ -76,7 +77,7 @@ sealed class TlsKeyring
             return;
         var next = TlsMaterial.Read(Options, read);
         if (Expiry(next) is { } expiry && Expiry(material) is null)
-            throw new FlagException(expiry);
+            throw new ConfigurationException(expiry);
         (files, material) = (read, next);
         Log.CertificatesReloaded(
             logger,

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -18,7 +19,7 @@ sealed record TlsMaterial(
     /// <summary>Keys of which .NET makes no certificates.</summary>
     const string Ed25519 = "1.3.101.112";
 
-    /// <exception cref="FlagException">A file cannot be used; the message names its flag and says why.</exception>
+    /// <exception cref="ConfigurationException">A file cannot be used; the message names its flag and says why.</exception>
     public static TlsMaterial Read(TlsOptions options, TlsFiles files)
     {
         var (flag, name) = (options.FlagPrefix, options.FlagPrefix.Length == 0 ? "client-" : options.FlagPrefix);
@@ -50,7 +51,7 @@ sealed record TlsMaterial(
 
     /// <summary>The first certificate is the member's own; those that follow are sent with it.</summary>
     /// <param name="certificateSource">Flag and path, for what is said of the file.</param>
-    /// <exception cref="FlagException">A file cannot be used.</exception>
+    /// <exception cref="ConfigurationException">A file cannot be used.</exception>
     public static SslStreamCertificateContext Certificate(
         string certificateSource,
         byte[]? certificateFile,
@@ -60,7 +61,7 @@ sealed record TlsMaterial(
     {
         var chain = InFile(certificateSource, () => Certificates(certificateFile!));
         if (chain[0].GetKeyAlgorithm() == Ed25519)
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"{certificateSource}: its key is Ed25519, which is not supported; use a certificate with an"
                     + " ECDSA or RSA key"
             );
@@ -72,14 +73,14 @@ sealed record TlsMaterial(
         }
         catch (Exception exception) when (exception is CryptographicException or ArgumentException)
         {
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"{keySource}: not the private key of the certificate in {certificateSource}; give the two"
                     + " that were made together"
             );
         }
     }
 
-    /// <exception cref="FlagException">The file cannot be used.</exception>
+    /// <exception cref="ConfigurationException">The file cannot be used.</exception>
     public static X509Certificate2Collection AuthoritiesIn(string source, byte[] file) =>
         InFile(source, () => Certificates(file));
 
@@ -118,7 +119,7 @@ sealed record TlsMaterial(
         }
         catch (Exception exception) when (exception is FormatException or CryptographicException)
         {
-            throw new FlagException($"{source}: {exception.Message}");
+            throw new ConfigurationException($"{source}: {exception.Message}");
         }
     }
 }

@@ -181,7 +181,7 @@ sealed record BootedStorage(
             NodeOptions.Rocks(options, logger),
             isStateLost ? null : StateMachine.PointOf
         );
-        Server.Log.BackendOpened(logger, data.Path, FlagSyntax.Duration(Stopwatch.GetElapsedTime(started)));
+        Server.Log.BackendOpened(logger, data.Path, GoDuration.Format(Stopwatch.GetElapsedTime(started)));
         try
         {
             var state = StateMachine.Open(storage.Engine, NodeOptions.State(options));

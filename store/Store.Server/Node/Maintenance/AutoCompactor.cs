@@ -84,7 +84,7 @@ sealed class AutoCompactor(ServerOptions options, ReplicaLoop loop, TimeProvider
         // Somebody else may have compacted as far already: just as good.
         if (error is StoreError.None or StoreError.Compacted)
         {
-            var took = FlagSyntax.Duration(Stopwatch.GetElapsedTime(started));
+            var took = GoDuration.Format(Stopwatch.GetElapsedTime(started));
             Log.CompactionCompleted(logger, mode, target.Value, took);
             return true;
         }

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -24,7 +25,7 @@ sealed class PeerPort : IAsyncDisposable
 
     /// <summary>Whether the ports can be had is asked before anything is on disk: what a new cluster writes there holds
     /// for ever, a wrong port too.</summary>
-    /// <exception cref="FlagException">One cannot.</exception>
+    /// <exception cref="ConfigurationException">One cannot.</exception>
     public static void RequireFree(ServerOptions options)
     {
         foreach (var url in options.ListenPeerUrls.Where(url => UnixSockets.EndPointOf(url) is null))
@@ -43,7 +44,7 @@ sealed class PeerPort : IAsyncDisposable
         }
     }
 
-    static FlagException Taken(string why) =>
+    static ConfigurationException Taken(string why) =>
         new($"cannot listen on the peer URL: {why}; stop what uses the port, or change --listen-peer-urls");
 
     public static async Task<PeerPort> OpenAsync(
@@ -119,7 +120,7 @@ sealed class PeerPort : IAsyncDisposable
         else if (IPAddress.TryParse(url.DnsSafeHost, out var address))
             kestrel.Listen(address, url.Port, Configure);
         else
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"--listen-peer-urls: expected an IP address in {url} to bind to (host names are for the"
                     + " advertised URLs)"
             );

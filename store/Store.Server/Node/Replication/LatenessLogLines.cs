@@ -29,7 +29,7 @@ sealed class LatenessLogLines(TimeProvider time, LoopOptions options, ILogger lo
     public void TellRead(StoreError error)
     {
         if (error is not (StoreError.Stopped or StoreError.MemberRebuilding) && failedReads.MaySay())
-            Log.ReadIndexTimedOut(logger, FlagSyntax.Duration(options.RequestTimeout));
+            Log.ReadIndexTimedOut(logger, GoDuration.Format(options.RequestTimeout));
     }
 
     /// <param name="skipped">So much later than three intervals.</param>
@@ -40,9 +40,9 @@ sealed class LatenessLogLines(TimeProvider time, LoopOptions options, ILogger lo
         var interval = options.TickInterval;
         Log.HeartbeatLate(
             logger,
-            FlagSyntax.Duration(interval),
-            FlagSyntax.Duration(2 * interval),
-            FlagSyntax.Duration(skipped + interval)
+            GoDuration.Format(interval),
+            GoDuration.Format(2 * interval),
+            GoDuration.Format(skipped + interval)
         );
     }
 }

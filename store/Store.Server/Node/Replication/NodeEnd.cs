@@ -10,7 +10,7 @@ public sealed record NodeEnd(ExitCode ExitCode, string Message)
     public static ExitCode CodeOf(Exception exception) =>
         exception switch
         {
-            FlagException => ExitCode.InvalidConfiguration,
+            ConfigurationException => ExitCode.InvalidConfiguration,
             BootException boot => boot.ExitCode,
             _ => StorageFaults.Classify(exception),
         };

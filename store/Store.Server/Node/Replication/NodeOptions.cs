@@ -83,7 +83,7 @@ static class NodeOptions
             {
                 StoreMetrics.WalFsyncSeconds.Record(duration.TotalSeconds);
                 if (duration > SlowSync)
-                    Log.SyncSlow(logger, FlagSyntax.Duration(duration), FlagSyntax.Duration(SlowSync));
+                    Log.SyncSlow(logger, GoDuration.Format(duration), GoDuration.Format(SlowSync));
             },
             Written = (bytes, duration) =>
             {

@@ -426,8 +426,8 @@ public sealed partial class ReplicaLoop : IDisposable
             if (slowApplies.MaySay(out var unsaid))
                 Log.ApplySlow(
                     logger,
-                    FlagSyntax.Duration(apply),
-                    FlagSyntax.Duration(options.SlowApply),
+                    GoDuration.Format(apply),
+                    GoDuration.Format(options.SlowApply),
                     "",
                     AppliedText.Of(replica.State.LastApplied),
                     "",

@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -29,7 +30,7 @@ sealed class AuditLog : IAsyncDisposable
     public AuditLevel Level { get; }
 
     /// <summary>Null where there is to be none.</summary>
-    /// <exception cref="FlagException">The file cannot be written.</exception>
+    /// <exception cref="ConfigurationException">The file cannot be written.</exception>
     public static AuditLog? Open(AuditOptions? options, TimeProvider time, MemoryBudget memory) =>
         options is null
             ? null

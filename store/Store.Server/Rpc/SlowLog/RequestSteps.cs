@@ -7,7 +7,7 @@ readonly record struct RequestStep(string Name, long Start, long End)
 {
     public TimeSpan Took => Stopwatch.GetElapsedTime(Start, End);
 
-    public override string ToString() => $"{Name} {FlagSyntax.Duration(Took)}";
+    public override string ToString() => $"{Name} {GoDuration.Format(Took)}";
 }
 
 /// <summary>Where the time of a request went, and what it waits for now.</summary>

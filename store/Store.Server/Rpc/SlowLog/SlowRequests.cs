@@ -28,8 +28,8 @@ sealed class SlowRequests(SlownessOptions limits, TimeProvider time, ILogger log
                 "SlowRange",
                 "apply request took too long",
                 [
-                    new("took", FlagSyntax.Duration(reading)),
-                    new("expected-duration", FlagSyntax.Duration(limits.Apply)),
+                    new("took", GoDuration.Format(reading)),
+                    new("expected-duration", GoDuration.Format(limits.Apply)),
                     new("prefix", "read-only range "),
                     new("request", $"key:\"{request.Key}\" "),
                     new("response", $"size:{request.AnswerBytes}"),
@@ -43,7 +43,7 @@ sealed class SlowRequests(SlownessOptions limits, TimeProvider time, ILogger log
             "request stats",
             [
                 new("start time", LogLines.TextOf(time.GetLocalNow() - took)),
-                new("time spent", FlagSyntax.Duration(took)),
+                new("time spent", GoDuration.Format(took)),
                 new("remote", request.Client.Name),
                 new("response type", request.Path),
                 new("request size", request.MessageBytes),

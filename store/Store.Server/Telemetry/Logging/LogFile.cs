@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.IO.Compression;
+using Store.Protocol;
 using Store.Storage;
 
 namespace Store.Server;
@@ -64,7 +65,7 @@ sealed class LogFile : LogOutput
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or UriFormatException)
         {
-            throw new FlagException($"{flag} {path} cannot be written: {exception.Message}");
+            throw new ConfigurationException($"{flag} {path} cannot be written: {exception.Message}");
         }
     }
 

@@ -4,6 +4,7 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 
 namespace Store.Server;
 
@@ -33,7 +34,7 @@ sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, Tim
 
     /// <summary>Opens the configured outputs. Each has its own queue, so logging never blocks the caller, and a blocked
     /// output does not affect the others.</summary>
-    /// <exception cref="FlagException">A file cannot be written.</exception>
+    /// <exception cref="ConfigurationException">A file cannot be written.</exception>
     public static LogLines Open(LogOptions options, TimeProvider time)
     {
         var outputs = options.Outputs.Select(name => LogOutput.Named(name, options.Rotation, time)).ToList();

@@ -1,3 +1,5 @@
+using Store.Protocol;
+
 namespace Store.Server;
 
 /// <summary>Where lines go. Called by one thread at a time.</summary>
@@ -25,7 +27,7 @@ abstract class LogOutput : IDisposable
     public abstract void Dispose();
 
     /// <param name="name">One of <see cref="LogOptions.Outputs"/>.</param>
-    /// <exception cref="FlagException">A file cannot be written.</exception>
+    /// <exception cref="ConfigurationException">A file cannot be written.</exception>
     public static LogOutput Named(string name, LogRotation? rotation, TimeProvider time) =>
         name switch
         {

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Store.Agent;
+using Store.Protocol;
 using Store.Server;
 
 namespace Store;
@@ -55,7 +56,7 @@ static class HistoryCommand
                 _ => await RestoreDialogue.RevertAsync(asked),
             };
         }
-        catch (FlagException exception)
+        catch (ConfigurationException exception)
         {
             await error.WriteLineAsync($"store {name}: {exception.Message}");
         }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Agent;
+using Store.Protocol;
 using Store.Protocol.History;
 using Store.Server;
 
@@ -40,7 +41,7 @@ sealed record HistoryQuestion(
         var output = Given.TextOrNull("o") ?? Given.TextOrNull("write-out") ?? "simple";
         return output == "simple" || known.Contains(output)
             ? output
-            : throw new FlagException($"-o must be {string.Join(" or ", known.ToArray())}, not '{output}'");
+            : throw new ConfigurationException($"-o must be {string.Join(" or ", known.ToArray())}, not '{output}'");
     }
 
     /// <summary>Null when none of these flags was given, which mean the same.</summary>
@@ -59,7 +60,7 @@ sealed record HistoryQuestion(
 
     public Moment Required(params ReadOnlySpan<string> flags) =>
         Moment(flags)
-        ?? throw new FlagException(
+        ?? throw new ConfigurationException(
             $"--{flags[0]} is missing: a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z)"
         );
 

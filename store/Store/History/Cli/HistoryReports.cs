@@ -1,4 +1,5 @@
 using System.Globalization;
+using Store.Protocol;
 using Store.Protocol.History;
 using Store.Server;
 
@@ -137,7 +138,7 @@ static class HistoryReports
         if (found || output == "json")
             return 0;
         var hint = await NameHint.OfAsync(asked);
-        throw new FlagException(
+        throw new ConfigurationException(
             $"'{asked.Name}' was not there then; see store history {asked.Name}{(hint.Length > 0 ? "." : "")}{hint}"
         );
     }
@@ -175,7 +176,7 @@ static class HistoryReports
             return yaml;
         var problem = $"{ChangeLines.Key(keyValue.Key)} is too large to show as YAML; -o raw prints the stored value";
         // The other keys of a range are still shown.
-        return asked.RangeEnd.IsEmpty ? throw new FlagException(problem) : $"# {problem}\n";
+        return asked.RangeEnd.IsEmpty ? throw new ConfigurationException(problem) : $"# {problem}\n";
     }
 
     static void TellHidden(HistoryQuestion asked, long revision, int count)

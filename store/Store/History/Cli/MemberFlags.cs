@@ -1,4 +1,5 @@
 using Store.Agent;
+using Store.Protocol;
 using Store.Server;
 
 namespace Store;
@@ -39,7 +40,7 @@ static class MemberFlags
     {
         var endpoints = EndpointsOf(given, environment);
         if (endpoints.Length == 0)
-            throw new FlagException("--endpoints names no member");
+            throw new ConfigurationException("--endpoints names no member");
         for (var i = 0; ; i++)
         {
             var client = new MemberClient(OptionsOf(given, environment, endpoints[i]));
@@ -67,7 +68,7 @@ static class MemberFlags
             StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries
         );
 
-    /// <exception cref="FlagException">It is none.</exception>
+    /// <exception cref="ConfigurationException">It is none.</exception>
     public static Uri UrlOf(CommandArguments given, Func<string, string?> environment, string endpoint)
     {
         var isSecured =
@@ -79,24 +80,26 @@ static class MemberFlags
             : $"{(isSecured ? "https" : "http")}://{endpoint}";
         return Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Scheme is ("http" or "https")
             ? uri
-            : throw new FlagException(
+            : throw new ConfigurationException(
                 $"--endpoints must name members as https://host:2379 or host:2379, not '{endpoint}'"
             );
     }
 
-    /// <exception cref="FlagException">They do not go together.</exception>
+    /// <exception cref="ConfigurationException">They do not go together.</exception>
     public static MemberOptions OptionsOf(CommandArguments given, Func<string, string?> environment, string endpoint)
     {
         string? Of(string name) => Value(given, environment, name);
         var (cert, key) = (Of("cert"), Of("key"));
         if (cert is null != key is null)
-            throw new FlagException("--cert and --key go together");
+            throw new ConfigurationException("--cert and --key go together");
         var url = UrlOf(given, environment, endpoint);
         var (user, password) = (Of("user"), Of("password"));
         if (user is not null && password is null && user.IndexOf(':', StringComparison.Ordinal) is >= 0 and var colon)
             (user, password) = (user[..colon], user[(colon + 1)..]);
         if (user is not null && password is null)
-            throw new FlagException("--user needs a password: --user NAME:PASSWORD, --password, or ETCDCTL_PASSWORD");
+            throw new ConfigurationException(
+                "--user needs a password: --user NAME:PASSWORD, --password, or ETCDCTL_PASSWORD"
+            );
         return new(url, Of("cacert"), cert, key, user, PasswordFile: null)
         {
             Password = password,

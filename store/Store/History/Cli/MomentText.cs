@@ -1,4 +1,5 @@
 using System.Globalization;
+using Store.Protocol;
 using Store.Protocol.History;
 using Store.Server;
 
@@ -44,7 +45,7 @@ static class MomentText
             out var moment
         )
             ? At(moment)
-            : throw new FlagException(
+            : throw new ConfigurationException(
                 $"{flag} must be a revision (48212), an age (10m, 2h, 3d) or a time (2026-11-27T20:34:00Z),"
                     + $" not '{text}'"
             );
@@ -58,14 +59,14 @@ static class MomentText
             _ = Parse("", text, DateTimeOffset.Now, out _);
             return true;
         }
-        catch (FlagException)
+        catch (ConfigurationException)
         {
             return false;
         }
     }
 
     /// <summary>A shell makes two words of a day and a time. The second one would be taken for a key.</summary>
-    /// <exception cref="FlagException">It has done so.</exception>
+    /// <exception cref="ConfigurationException">It has done so.</exception>
     public static void RequireOneWord(IReadOnlyList<string> words)
     {
         for (var i = 1; i < words.Count; i++)
@@ -81,7 +82,7 @@ static class MomentText
                     out var time
                 )
             )
-                throw new FlagException(
+                throw new ConfigurationException(
                     $"write day and time as one word: {day}T{time.ToString("HH:mm:ss", CultureInfo.InvariantCulture)}"
                 );
         }
@@ -106,6 +107,6 @@ static class MomentText
         && int.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var days)
         && days <= TimeSpan.MaxValue.Days
             ? TimeSpan.FromDays(days)
-        : FlagSyntax.Duration(text) is { } age && age >= TimeSpan.Zero ? age
+        : GoDuration.Parse(text) is { } age && age >= TimeSpan.Zero ? age
         : null;
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Grpc.Core;
 using Store.Agent;
+using Store.Protocol;
 using Store.Protocol.History;
 using Store.Server;
 
@@ -21,13 +22,13 @@ static class RestoreDialogue
             Raw = asked.Given.Has("raw"),
         };
         if (asked.Name.Length == 0 && !asked.Given.Has("prefix"))
-            throw new FlagException("name what to restore; \"\" with --prefix stands for all keys");
+            throw new ConfigurationException("name what to restore; \"\" with --prefix stands for all keys");
         if (request is { OnlyDeleted: true, DeleteNew: true })
-            throw new FlagException("--only-deleted and --delete-new do not go together");
+            throw new ConfigurationException("--only-deleted and --delete-new do not go together");
         if (AppliedObjects.AreMeant(asked))
             return AppliedObjects.PrintAsync(asked, request);
         if (asked.Given.TextOrNull("namespace") is { } ofNamespace)
-            throw new FlagException(
+            throw new ConfigurationException(
                 request.Raw
                     ? "--namespace has no effect on keys, and --raw writes keys; name a folder of that namespace"
                         + " instead, "
@@ -49,11 +50,11 @@ static class RestoreDialogue
     public static Task<int> RevertAsync(HistoryQuestion asked)
     {
         if (!long.TryParse(asked.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var revision))
-            throw new FlagException(
+            throw new ConfigurationException(
                 $"name the revision to undo, such as 48213, not '{asked.Name}'; store history shows them"
             );
         if (revision < 2)
-            throw new FlagException(
+            throw new ConfigurationException(
                 "the first write of a store is revision 2; store history shows what there is to undo"
             );
         var request = new RevertRequest { Revision = revision, Raw = asked.Given.Has("raw") };

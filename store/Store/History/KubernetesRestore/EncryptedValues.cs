@@ -1,5 +1,6 @@
 using System.Text;
 using Google.Protobuf;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Server;
@@ -16,12 +17,12 @@ static class EncryptedValues
     const int PartsOfHeader = 5;
 
     /// <summary>Before they are put back as they were.</summary>
-    /// <exception cref="FlagException">The API server has another key by now.</exception>
+    /// <exception cref="ConfigurationException">The API server has another key by now.</exception>
     public static async Task CheckAsync(HistoryQuestion asked, IReadOnlySet<(string Folder, string Header)> headers)
     {
         foreach (var (folder, header) in headers)
             if (await HeaderOfNeighboursAsync(asked, folder) is { } today && today != header)
-                throw new FlagException(
+                throw new ConfigurationException(
                     $"what was below {HiddenCharacters.Shown(folder)} is encrypted with {header}, and what is"
                         + $" there now with {today}: "
                         + "the API server may not be able to read it, nor anything beside it. Nothing was written"
