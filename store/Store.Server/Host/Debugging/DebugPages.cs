@@ -33,10 +33,10 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
     public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
         http.Request.Path.Value switch
         {
-            Variables => AnswerAsync(http, PlainAnswer.Json + "; charset=utf-8", Server.Variables.Write(loop)),
+            Variables => AnswerAsync(http, PlainAnswer.Json + "; charset=utf-8", ExpvarWriter.Write(loop)),
             Requests => AnswerAsync(http, PlainAnswer.Text, RequestsNow()),
             "/debug/pprof" or Folder => AnswerAsync(http, PlainAnswer.Text, Contents),
-            Folder + "cmdline" => AnswerAsync(http, PlainAnswer.Text, string.Join('\0', ShownArguments.All)),
+            Folder + "cmdline" => AnswerAsync(http, PlainAnswer.Text, string.Join('\0', RedactedArguments.All)),
             // Go's name for it: scripts ask for it to see what everybody is doing.
             Folder + "threads" or Folder + "goroutine" => AnswerAsync(http, PlainAnswer.Text, ThreadList.Write()),
             Folder + "profile" => ProfileAsync(http),

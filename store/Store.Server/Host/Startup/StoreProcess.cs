@@ -167,7 +167,7 @@ public static class StoreProcess
                     Log.PeersOpen(logger, warning);
                 LogServing(options, node.Identity, logger);
                 Log.Ready(logger);
-                ServiceManager.TellReady(logger);
+                SystemdNotifier.NotifyReady(logger);
             }
 
             return await node.Ended.WaitAsync(stopping);
@@ -274,7 +274,7 @@ public static class StoreProcess
             Log.VariableUnknown(logger, variable);
         if (!logger.IsEnabled(LogLevel.Information))
             return;
-        Log.Running(logger, ShownArguments.All);
+        Log.Running(logger, RedactedArguments.All);
         if (options.DefaultHost is { } host)
             Log.HostDetected(logger, host.ToString());
         Log.PeerListeners(logger, options.ListenPeerUrls.Select(url => url.OriginalString));
@@ -284,7 +284,7 @@ public static class StoreProcess
             LogLevel.Information,
             "Starting",
             "starting an etcd server",
-            StartLine.Of(options, Directory.Exists(Path.Combine(options.DataDirectory, "member")))
+            StartupLogFields.Of(options, Directory.Exists(Path.Combine(options.DataDirectory, "member")))
         );
         if (options.QuotaBytes == ServerOptions.QuotaDefaultBytes)
             Log.DefaultQuota(logger, options.QuotaBytes, SizeText.Of(options.QuotaBytes));

@@ -45,10 +45,10 @@ sealed class InspectionReport(TextWriter output)
             Line(notice);
         if (entries.Count == 0)
             return;
-        var kinds = entries.GroupBy(EntryWords.KindOf).OrderByDescending(kind => kind.Count());
+        var kinds = entries.GroupBy(EntryFormatter.KindOf).OrderByDescending(kind => kind.Count());
         Line(string.Join(", ", kinds.Select(kind => $"{Number(kind.Count())} {kind.Key}")));
         foreach (var entry in entries.TakeLast(last))
-            Line($"{entry.Index, 8}  term {entry.Term}  {EntryWords.Of(entry)}");
+            Line($"{entry.Index, 8}  term {entry.Term}  {EntryFormatter.Of(entry)}");
     }
 
     public void State(StateMachine state)
@@ -74,7 +74,7 @@ sealed class InspectionReport(TextWriter output)
                     + string.Join(", ", view.Cluster.Alarms.Select(alarm => $"{alarm.Alarm} of {alarm.MemberID:x}"))
                 : "no alarms"
         );
-        var uses = PrefixUse.Of(view);
+        var uses = PrefixUsage.Of(view);
         if (uses.Count > 0)
             Line($"{"BYTES", 14} {"KEYS", 10}  PREFIX");
         foreach (var use in uses.Take(PrefixesMax))

@@ -1,7 +1,7 @@
 namespace Store.Server;
 
 /// <summary>The command line of this process, without what is secret.</summary>
-static class ShownArguments
+static class RedactedArguments
 {
     public static IReadOnlyList<string> All { get; } = [.. Hide(Environment.GetCommandLineArgs())];
 

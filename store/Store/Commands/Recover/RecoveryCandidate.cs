@@ -8,7 +8,7 @@ namespace Store;
 /// <summary>What a member's disk has of its cluster, with all of its log applied.</summary>
 /// <param name="LastTerm">Of the newest entry in the log; <paramref name="Term"/> may be later.</param>
 /// <param name="LastWrite">See <see cref="WriteAheadLog.LastWriteIn"/>.</param>
-sealed record Survivor(
+sealed record RecoveryCandidate(
     string Directory,
     DataOwner Identity,
     Term Term,
@@ -31,12 +31,12 @@ sealed record Survivor(
 
     /// <summary>Raft's rule (§5.4.1): whoever is first holds every entry that any of them knows to be
     /// committed.</summary>
-    public static IReadOnlyList<Survivor> BestFirst(IEnumerable<Survivor> survivors) =>
-        [.. survivors.OrderByDescending(one => one.LastTerm).ThenByDescending(one => one.LastIndex)];
+    public static IReadOnlyList<RecoveryCandidate> BestFirst(IEnumerable<RecoveryCandidate> candidates) =>
+        [.. candidates.OrderByDescending(one => one.LastTerm).ThenByDescending(one => one.LastIndex)];
 
     /// <summary>Changes nothing.</summary>
     /// <exception cref="StorageException">There is nothing to go on with; the message says why.</exception>
-    public static Survivor Read(string path, string? walFolder)
+    public static RecoveryCandidate Read(string path, string? walFolder)
     {
         using var directory = InspectedDirectory.Read(path, walFolder);
         if (directory.InUse)
@@ -57,7 +57,7 @@ sealed record Survivor(
             );
         try
         {
-            var state = StateMachine.Open(new ReplayedEngine(directory.State), new());
+            var state = StateMachine.Open(new OverlayEngine(directory.State), new());
             if (directory.HasNoClusterData(state.View))
                 throw new StorageException(
                     $"{directory.Path}: the member has never received cluster data; use another member's directory"

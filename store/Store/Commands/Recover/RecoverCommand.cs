@@ -62,39 +62,39 @@ static class RecoverCommand
                 "several data directories are only compared: take --wal-dir and --yes away, or give the one"
                     + " --data-dir to go on with"
             );
-        var (usable, unusable) = (new List<Survivor>(), new List<(string Directory, string Reason)>());
+        var (usable, unusable) = (new List<RecoveryCandidate>(), new List<(string Directory, string Reason)>());
         foreach (var directory in directories)
         {
             try
             {
-                usable.Add(Survivor.Read(directory, null));
+                usable.Add(RecoveryCandidate.Read(directory, null));
             }
             catch (StorageException e)
             {
                 unusable.Add((directory, e.Message));
             }
         }
-        var survivors = Survivor.BestFirst(usable);
-        if (survivors.FirstOrDefault(one => one.Identity.ClusterId != survivors[0].Identity.ClusterId) is { } other)
+        var candidates = RecoveryCandidate.BestFirst(usable);
+        if (candidates.FirstOrDefault(one => one.Identity.ClusterId != candidates[0].Identity.ClusterId) is { } other)
             throw new StorageException(
-                $"{other.Directory} is of cluster {other.Identity.ClusterId:x}, {survivors[0].Directory} of"
-                    + $" {survivors[0].Identity.ClusterId:x}: compare members of one cluster"
+                $"{other.Directory} is of cluster {other.Identity.ClusterId:x}, {candidates[0].Directory} of"
+                    + $" {candidates[0].Identity.ClusterId:x}: compare members of one cluster"
             );
-        RecoveryReport.Compare(survivors, unusable, output);
-        return survivors.Count > 0;
+        RecoveryReport.Compare(candidates, unusable, output);
+        return candidates.Count > 0;
     }
 
     static bool Recover(CommandArguments given, TextReader input, TextWriter output)
     {
         var (directory, walFolder) = (DataDirectories.Of(given), DataDirectories.WalOf(given));
-        var survivor = Survivor.Read(directory, walFolder);
-        RecoveryReport.Explain(survivor, output);
-        if (!survivor.Others.Any())
+        var candidate = RecoveryCandidate.Read(directory, walFolder);
+        RecoveryReport.Explain(candidate, output);
+        if (!candidate.Others.Any())
         {
             output.WriteLine("It is the only member already: start it. Nothing was changed.");
             return true;
         }
-        RequireNoQuorum(survivor);
+        RequireNoQuorum(candidate);
         if (!given.Has("yes"))
         {
             output.Write($"Go on with this disk alone? Type '{Agreement}': ");
@@ -109,13 +109,13 @@ static class RecoverCommand
                 return false;
             }
         }
-        if (WriteAheadLog.LastWriteIn(walFolder ?? Path.Combine(directory, "member", "wal")) != survivor.LastWrite)
+        if (WriteAheadLog.LastWriteIn(walFolder ?? Path.Combine(directory, "member", "wal")) != candidate.LastWrite)
             throw new StorageException($"{directory}: a member has run on it since it was looked at; look again");
         BootedStorage.Force(OptionsOf(directory, walFolder));
         output.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{survivor.Name} is the only member now. Start it as always, without --force-new-cluster, and"
+                $"{candidate.Name} is the only member now. Start it as always, without --force-new-cluster, and"
                     + $" add others with `etcdctl member add`."
             )
         );
@@ -124,17 +124,19 @@ static class RecoverCommand
 
     /// <summary>A member that is alive would be told that it was removed, and end: two of three would take the cluster
     /// with them.</summary>
-    static void RequireNoQuorum(Survivor survivor)
+    static void RequireNoQuorum(RecoveryCandidate candidate)
     {
-        var voters = survivor.Cluster.Members.Values.Count(member => !member.IsLearner);
-        var alive = survivor.Others.Where(member => !member.IsLearner && Reachable.Any(member.PeerUrls)).ToList();
+        var voters = candidate.Cluster.Members.Values.Count(member => !member.IsLearner);
+        var alive = candidate
+            .Others.Where(member => !member.IsLearner && TcpProbe.AnyAccepts(member.PeerUrls))
+            .ToList();
         if (alive.Count == 0)
             return;
-        var names = string.Join(" and ", alive.Select(Survivor.NameOf));
+        var names = string.Join(" and ", alive.Select(RecoveryCandidate.NameOf));
         throw new StorageException(
             alive.Count + 1 >= Quorum.Size(voters)
-                ? $"{names} can be reached: with {survivor.Name} that is a quorum of {voters}, and nothing has"
-                    + $" to be repaired; start {survivor.Name}"
+                ? $"{names} can be reached: with {candidate.Name} that is a quorum of {voters}, and nothing has"
+                    + $" to be repaired; start {candidate.Name}"
                 : $"{names} can be reached, and would end when the cluster is formed anew; stop what runs there"
                     + " first, and compare the disks"
         );

@@ -8,7 +8,7 @@ namespace Store;
 
 /// <param name="Prefix">With its last slash; of Kubernetes "/registry/pods/".</param>
 /// <param name="Bytes">Of keys and their newest values.</param>
-sealed record PrefixUse(string Prefix, long Keys, long Bytes)
+sealed record PrefixUsage(string Prefix, long Keys, long Bytes)
 {
     const int RowsAtOnce = 1_000;
 
@@ -16,7 +16,7 @@ sealed record PrefixUse(string Prefix, long Keys, long Bytes)
     const int Depth = 2;
 
     /// <summary>The largest first.</summary>
-    public static IReadOnlyList<PrefixUse> Of(StateView view)
+    public static IReadOnlyList<PrefixUsage> Of(StateView view)
     {
         var uses = new Dictionary<string, (long Keys, long Bytes)>(StringComparer.Ordinal);
         var from = ByteString.CopyFrom(0);
@@ -44,7 +44,7 @@ sealed record PrefixUse(string Prefix, long Keys, long Bytes)
         }
         return
         [
-            .. uses.Select(use => new PrefixUse(HiddenCharacters.Shown(use.Key), use.Value.Keys, use.Value.Bytes))
+            .. uses.Select(use => new PrefixUsage(HiddenCharacters.Shown(use.Key), use.Value.Keys, use.Value.Bytes))
                 .OrderByDescending(use => use.Bytes),
         ];
     }

@@ -36,7 +36,7 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> tell
         if (Version.TryParse(status.Version.Split('-')[0], out var version) && version < Oldest)
             throw new MigrationException(
                 $"etcd is of version {status.Version}; update it to {Oldest} or later first",
-                Trouble.TooOld
+                MigrationFailure.TooOld
             );
     }
 

@@ -132,7 +132,7 @@ static class SnapshotCommand
         if (arguments.WantsHelp)
             return Help;
         using var snapshot = SnapshotArchive.Open(arguments.File, HashCheck.IfThere);
-        return StatusReport.Write(snapshot.Status(), arguments.Output);
+        return SnapshotReport.Write(snapshot.Status(), arguments.Output);
     }
 
     static string Restore(CommandArguments arguments)
@@ -160,13 +160,13 @@ static class SnapshotCommand
         if (BackupSource.Of(arguments) is { } backups)
         {
             var (told, plan) = backups.Restore(member.DataDirectory, options, Make);
-            return StatusReport.Write(told, new(clusterId, self), member.DataDirectory, arguments.Output, plan)
+            return SnapshotReport.Write(told, new(clusterId, self), member.DataDirectory, arguments.Output, plan)
                 + (members.Count > 1 && arguments.Output == "simple" ? ForOthers(plan) : "");
         }
 
         using var file = SnapshotFile.Of(arguments, member.DataDirectory);
         using var snapshot = file.Open(arguments.Has("skip-hash-check") ? HashCheck.Skipped : HashCheck.Required);
-        return StatusReport.Write(
+        return SnapshotReport.Write(
             Make(snapshot.Read, options),
             new(clusterId, self),
             member.DataDirectory,

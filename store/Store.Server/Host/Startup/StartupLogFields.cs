@@ -6,7 +6,7 @@ namespace Store.Server;
 /// What decides how a member stores, replicates and serves, under the names of etcd's line "starting an etcd server":
 /// people ask for this line first. Where and how logs and metrics are written is not in it.
 /// </summary>
-static class StartLine
+static class StartupLogFields
 {
     public static KeyValuePair<string, object?>[] Of(ServerOptions options, bool isInitialized) =>
         [

@@ -17,7 +17,7 @@ namespace Store;
 /// `etcdctl alarm disarm` lets it go on.
 /// </summary>
 /// <param name="switchOver">When it is time for 3.</param>
-sealed class Move(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, Action<string> tell)
+sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, Action<string> tell)
 {
     /// <summary>It may follow for days: what etcd gives up is given up here, too.</summary>
     const long RevisionsBetweenCompactions = 5_000;
@@ -25,16 +25,16 @@ sealed class Move(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, 
     static readonly TimeSpan ThawPatience = TimeSpan.FromSeconds(5);
 
     ulong cluster;
-    volatile ReplayedHistory? copy;
+    volatile WatchReplayer? copy;
 
     /// <summary>When etcd was told to take no more writes.</summary>
     long? frozen;
 
     /// <summary>What it is at, for whoever asks meanwhile.</summary>
-    public MoveStage Stage =>
-        frozen is not null ? MoveStage.SwitchingOver
-        : copy is null ? MoveStage.Copying
-        : MoveStage.Following;
+    public MigrationStage Stage =>
+        frozen is not null ? MigrationStage.SwitchingOver
+        : copy is null ? MigrationStage.Copying
+        : MigrationStage.Following;
 
     /// <summary>Up to where the copy is; null while it is being made.</summary>
     public long? Revision => copy?.Revision;
@@ -81,7 +81,7 @@ sealed class Move(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, 
         // Where etcd does not tell of changes, the last copy is made while nobody writes.
         var mayMissUsers = users is null && frozen is null;
         using var draft = await CopyAsync(stopping);
-        var history = new ReplayedHistory(draft.State, lease => etcd.LeaseSecondsAsync(lease, stopping));
+        var history = new WatchReplayer(draft.State, lease => etcd.LeaseSecondsAsync(lease, stopping));
         copy = history;
         if (frozen is null)
         {
@@ -159,7 +159,7 @@ sealed class Move(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, 
     }
 
     /// <summary>False when the copy has to be made anew.</summary>
-    async Task<bool> WaitAsync(ReplayedHistory history, CancellationToken stopping)
+    async Task<bool> WaitAsync(WatchReplayer history, CancellationToken stopping)
     {
         if (!await FollowAsync(history, (await etcd.NewestAsync(stopping)).Revision, stopping))
             return false;
@@ -187,7 +187,7 @@ sealed class Move(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, 
     }
 
     /// <summary>False when a compaction has overtaken it.</summary>
-    async Task<bool> FollowAsync(ReplayedHistory history, long until, CancellationToken enough)
+    async Task<bool> FollowAsync(WatchReplayer history, long until, CancellationToken enough)
     {
         var askedAt = history.Revision;
         while (history.Revision < until)
@@ -222,7 +222,7 @@ sealed class Move(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, 
         return true;
     }
 
-    async Task<uint> CompareAsync(StateMachine state, ReplayedHistory history, CancellationToken stopping)
+    async Task<uint> CompareAsync(StateMachine state, WatchReplayer history, CancellationToken stopping)
     {
         var theirs = await etcd.HashAsync(history.Revision, stopping);
         history.Compact(theirs.CompactRevision);
@@ -236,7 +236,7 @@ sealed class Move(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, 
     }
 }
 
-enum MoveStage
+enum MigrationStage
 {
     Copying,
     Following,

@@ -4,7 +4,7 @@ using Grpc.Core;
 namespace Store;
 
 /// <summary>What keeps an etcd from being moved, in one word for programs.</summary>
-enum Trouble
+enum MigrationFailure
 {
     Failed,
     Unreachable,
@@ -17,9 +17,9 @@ enum Trouble
 }
 
 /// <summary>The message is one line that says what is wrong and what to do.</summary>
-sealed class MigrationException(string message, Trouble trouble = Trouble.Failed) : Exception(message)
+sealed class MigrationException(string message, MigrationFailure reason = MigrationFailure.Failed) : Exception(message)
 {
-    public Trouble Trouble { get; } = trouble;
+    public MigrationFailure Reason { get; } = reason;
 
     /// <summary>Of what etcd, or the way to it, has answered.</summary>
     public static MigrationException Of(Exception refusal)
@@ -29,29 +29,29 @@ sealed class MigrationException(string message, Trouble trouble = Trouble.Failed
             return new(
                 "etcd's certificate is refused: it is of another authority than was given, or not for this"
                     + $" host ({words})",
-                Trouble.CertificateRefused
+                MigrationFailure.CertificateRefused
             );
         // Under TLS 1.3 a server refuses a certificate after the handshake, and the connection ends with an alert.
         if (cause?.ToString().Contains("alert", StringComparison.OrdinalIgnoreCase) == true)
             return new(
                 $"etcd refuses the connection: it wants a client certificate of its own authority ({words})",
-                Trouble.CertificateRefused
+                MigrationFailure.CertificateRefused
             );
         if (
             refusal is RpcException { StatusCode: StatusCode.Unauthenticated or StatusCode.PermissionDenied }
             || words.Contains("user name is empty", StringComparison.Ordinal)
             || words.Contains("invalid user ID or password", StringComparison.Ordinal)
         )
-            return new($"etcd does not let this in: {words}; give root's password", Trouble.LoginRefused);
+            return new($"etcd does not let this in: {words}; give root's password", MigrationFailure.LoginRefused);
         // The one that is written to when the alert comes says less.
         if (cause is ObjectDisposedException or HttpIOException)
             return new(
                 "etcd takes the connection and ends it at once: it wants https instead of http, or a client"
                     + " certificate of its own authority",
-                Trouble.ConnectionClosed
+                MigrationFailure.ConnectionClosed
             );
         return IsPassing(refusal)
-            ? new($"etcd does not answer: {words}", Trouble.Unreachable)
+            ? new($"etcd does not answer: {words}", MigrationFailure.Unreachable)
             : new($"etcd refuses it: {words}");
     }
 

@@ -8,7 +8,7 @@ using Store.Storage;
 namespace Store;
 
 /// <summary>Answers of `store snapshot` in etcdutl's forms.</summary>
-static class StatusReport
+static class SnapshotReport
 {
     public static string Write(SnapshotStatus status, string form) =>
         form switch

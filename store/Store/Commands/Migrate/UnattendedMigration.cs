@@ -11,13 +11,13 @@ using Store.Storage;
 namespace Store;
 
 /// <summary>
-/// A <see cref="Move"/> that nobody sits in front of, as in the pod of an operator. It tells at `/status` how far it
+/// A <see cref="Migration"/> that nobody sits in front of, as in the pod of an operator. It tells at `/status` how far it
 /// is. Whatever is wrong is told there, too, and tried again: it only ends when etcd's place can be taken.
 /// </summary>
 /// <param name="open">The way to etcd, with what its files hold now.</param>
 /// <param name="switchFile">Says "true" when it is time to switch over.</param>
 /// <param name="pod">Its own, where it runs in one.</param>
-sealed class UnattendedMove(
+sealed class UnattendedMigration(
     Func<Action<string>, EtcdSource> open,
     ServerOptions member,
     string switchFile,
@@ -31,7 +31,7 @@ sealed class UnattendedMove(
 
     /// <summary>Why the switch file could not be read, as it was told last.</summary>
     string? unreadable;
-    volatile MoveReport report = new() { Stage = nameof(MoveStage.Copying) };
+    volatile MigrationStatus report = new() { Stage = nameof(MigrationStage.Copying) };
 
     public async Task RunAsync(Uri listen, CancellationToken stopping)
     {
@@ -56,7 +56,7 @@ sealed class UnattendedMove(
             using var etcd = open(tell);
             if (pod is not null)
                 await RequireAnotherKubernetesAsync(etcd, pod, stopping);
-            var move = new Move(etcd, member, new(UntilToldAsync, $"{switchFile} says when to switch over"), tell);
+            var move = new Migration(etcd, member, new(UntilToldAsync, $"{switchFile} says when to switch over"), tell);
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
             var watching = WatchAsync(etcd, move, ending.Token);
             try
@@ -72,15 +72,15 @@ sealed class UnattendedMove(
         }
         catch (Exception e) when (MigrateCommand.IsExpected(e))
         {
-            var trouble = e switch
+            var reason = e switch
             {
-                MigrationException known => known.Trouble,
-                BackupException => Trouble.CredentialsInvalid,
-                _ => Trouble.Failed,
+                MigrationException known => known.Reason,
+                BackupException => MigrationFailure.CredentialsInvalid,
+                _ => MigrationFailure.Failed,
             };
             if (report.Message != e.Message)
                 tell(e.Message);
-            report = report with { Reason = trouble.ToString(), Message = e.Message };
+            report = report with { Reason = reason.ToString(), Message = e.Message };
             return false;
         }
     }
@@ -95,7 +95,7 @@ sealed class UnattendedMove(
             throw new MigrationException(
                 "this etcd is that of the Kubernetes that this pod runs in, which would stand still in the"
                     + " middle of the switch; run `store migrate` on its node instead",
-                Trouble.OwnKubernetes
+                MigrationFailure.OwnKubernetes
             );
     }
 
@@ -126,7 +126,7 @@ sealed class UnattendedMove(
     }
 
     /// <summary>Holds the copy against what etcd has, again and again.</summary>
-    async Task WatchAsync(EtcdSource etcd, Move move, CancellationToken ending)
+    async Task WatchAsync(EtcdSource etcd, Migration move, CancellationToken ending)
     {
         // Everything that etcd had then is in the copy.
         long? current = null;
@@ -148,7 +148,7 @@ sealed class UnattendedMove(
             if (newest is not null && copied >= newest)
                 current = asked;
             // What was wrong is over when the copy is there.
-            var over = stage != MoveStage.Copying;
+            var over = stage != MigrationStage.Copying;
             report = new()
             {
                 Stage = stage.ToString(),
@@ -156,7 +156,7 @@ sealed class UnattendedMove(
                 Revision = newest ?? report.Revision,
                 CopiedRevision = copied,
                 LagSeconds = current is { } then ? (long)Stopwatch.GetElapsedTime(then).TotalSeconds : null,
-                Reason = silence?.Trouble.ToString() ?? (over ? null : report.Reason),
+                Reason = silence?.Reason.ToString() ?? (over ? null : report.Reason),
                 Message = silence?.Message ?? (over ? null : move.Anew ?? report.Message),
             };
         }
@@ -170,7 +170,7 @@ sealed class UnattendedMove(
             return Task.CompletedTask;
         }
         http.Response.ContentType = "application/json";
-        return http.Response.WriteAsync(JsonSerializer.Serialize(report, MoveJson.Default.MoveReport));
+        return http.Response.WriteAsync(JsonSerializer.Serialize(report, MigrationJson.Default.MigrationStatus));
     }
 }
 
@@ -178,7 +178,7 @@ sealed class UnattendedMove(
 sealed record PodIdentity(string Namespace, string Name, string Uid);
 
 /// <summary>What `/status` answers.</summary>
-sealed record MoveReport
+sealed record MigrationStatus
 {
     public required string Stage { get; init; }
     public string? ClusterId { get; init; }
@@ -190,7 +190,7 @@ sealed record MoveReport
     /// <summary>How long ago etcd had nothing that the copy has not.</summary>
     public long? LagSeconds { get; init; }
 
-    /// <summary>A <see cref="Trouble"/>; null while all is well.</summary>
+    /// <summary>A <see cref="MigrationFailure"/>; null while all is well.</summary>
     public string? Reason { get; init; }
     public string? Message { get; init; }
 }
@@ -199,5 +199,5 @@ sealed record MoveReport
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
 )]
-[JsonSerializable(typeof(MoveReport))]
-sealed partial class MoveJson : JsonSerializerContext;
+[JsonSerializable(typeof(MigrationStatus))]
+sealed partial class MigrationJson : JsonSerializerContext;

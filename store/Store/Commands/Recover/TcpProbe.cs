@@ -3,11 +3,11 @@ using System.Net.Sockets;
 namespace Store;
 
 /// <summary>Whether somebody listens at a URL.</summary>
-static class Reachable
+static class TcpProbe
 {
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    public static bool Any(IEnumerable<string> urls) => urls.Any(Answers);
+    public static bool AnyAccepts(IEnumerable<string> urls) => urls.Any(Answers);
 
     static bool Answers(string url)
     {

@@ -7,7 +7,7 @@ using Store.Storage;
 
 namespace Store;
 
-/// <summary>`store migrate`: from its flags to its end; what it does stands at <see cref="Move"/>.</summary>
+/// <summary>`store migrate`: from its flags to its end; what it does stands at <see cref="Migration"/>.</summary>
 static class MigrateCommand
 {
     const string Name = "store migrate";
@@ -119,7 +119,10 @@ static class MigrateCommand
         });
         if (given.TextOrNull("switch-file") is { } file)
         {
-            await new UnattendedMove(Open, member, file, OwnPod(), Tell).RunAsync(StatusUrlOf(given), stopping.Token);
+            await new UnattendedMigration(Open, member, file, OwnPod(), Tell).RunAsync(
+                StatusUrlOf(given),
+                stopping.Token
+            );
             return;
         }
         if (given.Has("switch"))
@@ -133,7 +136,7 @@ static class MigrateCommand
             });
         using var etcd = Open(Tell);
         var switchOver = new SwitchOver(_ => told.Task, "Enter switches over, Ctrl-C gives up");
-        await new Move(etcd, member, switchOver, Tell).RunAsync(stopping.Token);
+        await new Migration(etcd, member, switchOver, Tell).RunAsync(stopping.Token);
         var log = member.WalDirectory is { } folder ? $"--wal-dir {folder} " : "";
         Console.WriteLine(
             $"Stop etcd, and start the store in its place: store --data-dir {member.DataDirectory} {log}--name"
@@ -192,7 +195,7 @@ static class MigrateCommand
         if (cert is null != key is null)
             throw new MigrationException(
                 $"{folder} has only one of tls.crt and tls.key; they go together",
-                Trouble.CredentialsInvalid
+                MigrationFailure.CredentialsInvalid
             );
         return new(url, There("ca.crt"), cert, key, password is null ? null : "root", password);
     }

@@ -7,7 +7,7 @@ namespace Store.Server;
 /// The body of /debug/vars: Go's expvar as etcd fills it, with .NET's numbers under Go's names where they mean the
 /// same.
 /// </summary>
-static class Variables
+static class ExpvarWriter
 {
     public static string Write(ReplicaLoop loop)
     {
@@ -16,7 +16,7 @@ static class Variables
         {
             json.WriteStartObject();
             json.WriteStartArray("cmdline");
-            foreach (var argument in ShownArguments.All)
+            foreach (var argument in RedactedArguments.All)
                 json.WriteStringValue(argument);
             json.WriteEndArray();
             json.WriteNumber("file_descriptor_limit", (long)Math.Min(ProcessMetrics.FileLimit, long.MaxValue));

@@ -7,18 +7,18 @@ static class RecoveryReport
 {
     const int Left = 11;
 
-    public static void Explain(Survivor survivor, TextWriter output)
+    public static void Explain(RecoveryCandidate candidate, TextWriter output)
     {
         void Line(string word, string text) => output.WriteLine(word.PadRight(Left) + text);
 
-        Line("DIRECTORY", survivor.Directory);
-        Line("MEMBER", $"{survivor.Name}, {survivor.Identity}");
-        Line("HAS", Has(survivor));
-        Line("", $"last write {InspectionReport.Moment(survivor.LastWrite)}");
+        Line("DIRECTORY", candidate.Directory);
+        Line("MEMBER", $"{candidate.Name}, {candidate.Identity}");
+        Line("HAS", Has(candidate));
+        Line("", $"last write {InspectionReport.Moment(candidate.LastWrite)}");
         var word = "MISSING";
-        foreach (var other in survivor.Others)
+        foreach (var other in candidate.Others)
         {
-            Line(word, $"{Survivor.NameOf(other)} ({string.Join(", ", other.PeerUrls)}): will be removed");
+            Line(word, $"{RecoveryCandidate.NameOf(other)} ({string.Join(", ", other.PeerUrls)}): will be removed");
             word = "";
         }
         if (word.Length > 0)
@@ -27,9 +27,9 @@ static class RecoveryReport
         Line("", "If another disk can still be read, compare them first: store recover --data-dir A --data-dir B");
     }
 
-    /// <param name="survivors">The best first.</param>
+    /// <param name="candidates">The best first.</param>
     public static void Compare(
-        IReadOnlyList<Survivor> survivors,
+        IReadOnlyList<RecoveryCandidate> candidates,
         IReadOnlyList<(string Directory, string Reason)> unusable,
         TextWriter output
     )
@@ -37,7 +37,7 @@ static class RecoveryReport
         output.WriteLine(
             $"{"MEMBER", -12} {"TERM", 6} {"INDEX", 12} {"REVISION", 12} {"KEYS", 10}  {"LAST WRITE", -20}  DIRECTORY"
         );
-        foreach (var one in survivors)
+        foreach (var one in candidates)
         {
             output.WriteLine(
                 string.Create(
@@ -51,28 +51,28 @@ static class RecoveryReport
             output.WriteLine($"{"(unusable)", -12} {"-", 6} {"-", 12} {"-", 12} {"-", 10}  {"-", -20}  {directory}");
         foreach (var (_, reason) in unusable)
             output.WriteLine($"Unusable: {reason}");
-        if (unusable.Count > 0 && survivors.Count > 0)
+        if (unusable.Count > 0 && candidates.Count > 0)
             output.WriteLine(
                 "An unusable directory may hold later writes. To check, salvage it and compare the index."
             );
-        output.WriteLine(Recommendation(survivors));
+        output.WriteLine(Recommendation(candidates));
     }
 
-    static string Recommendation(IReadOnlyList<Survivor> survivors)
+    static string Recommendation(IReadOnlyList<RecoveryCandidate> candidates)
     {
-        if (survivors is not [var best, ..])
+        if (candidates is not [var best, ..])
             return "No directory is usable. Restore a backup, or use `store salvage`.";
         var command = $"store recover --data-dir {best.Directory}";
-        if (survivors.Count == 1)
+        if (candidates.Count == 1)
             return $"Only {best.Name} is usable. Go on with it: {command}";
-        return survivors.All(one => (one.LastTerm, one.LastIndex) == (best.LastTerm, best.LastIndex))
+        return candidates.All(one => (one.LastTerm, one.LastIndex) == (best.LastTerm, best.LastIndex))
             ? $"The usable directories have the same. Go on with any: {command}"
             : $"{best.Name} has the most. Go on with it: {command}";
     }
 
-    static string Has(Survivor survivor) =>
+    static string Has(RecoveryCandidate candidate) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"term {survivor.LastTerm}, index {survivor.LastIndex}, revision {survivor.Revision}, {survivor.Keys} keys"
+            $"term {candidate.LastTerm}, index {candidate.LastIndex}, revision {candidate.Revision}, {candidate.Keys} keys"
         );
 }

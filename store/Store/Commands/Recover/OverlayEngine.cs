@@ -6,7 +6,7 @@ namespace Store;
 /// <summary>A member's state on disk, to which its log can be applied in memory: nothing on the disk changes.</summary>
 /// <remarks>What is scanned is the disk's: the state machine scans when it is opened, before anything is
 /// written.</remarks>
-sealed class ReplayedEngine(RocksEngine disk) : IKeyValueEngine
+sealed class OverlayEngine(RocksEngine disk) : IKeyValueEngine
 {
     readonly Dictionary<(Table, string), byte[]?> written = [];
 

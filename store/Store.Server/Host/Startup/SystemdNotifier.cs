@@ -8,9 +8,9 @@ namespace Store.Server;
 /// Tells systemd that the member serves. Units of etcd are of "Type=notify": without this word systemd ends the process
 /// after a while.
 /// </summary>
-static class ServiceManager
+static class SystemdNotifier
 {
-    public static void TellReady(ILogger logger)
+    public static void NotifyReady(ILogger logger)
     {
         if (Environment.GetEnvironmentVariable("NOTIFY_SOCKET") is not { Length: > 1 } name)
             return;

@@ -13,7 +13,7 @@ namespace Store;
 /// leases do not run out.
 /// </summary>
 /// <param name="secondsOf">What a lease was granted for; zero when it is gone.</param>
-sealed class ReplayedHistory(StateMachine state, Func<long, Task<long>> secondsOf)
+sealed class WatchReplayer(StateMachine state, Func<long, Task<long>> secondsOf)
 {
     const int RowsAtOnce = 10_000;
 
