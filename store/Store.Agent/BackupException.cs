@@ -31,12 +31,12 @@ public enum BackupFailure
 /// <summary>The message is one line that says what is wrong and what to do. People read it in a terminal, whoever chose
 /// the names in it.</summary>
 public sealed class BackupException(BackupFailure failure, string message, Exception? inner = null)
-    : Exception(ForeignText.Line(message), inner)
+    : Exception(UntrustedText.Line(message), inner)
 {
     public BackupFailure Failure { get; } = failure;
 
-    /// <summary>The one whose content is damaged; null where it is another failure, or nobody knows of which.</summary>
-    public Manifest? Backup { get; init; }
+    /// <summary>The ID of the backup whose content is damaged, if known.</summary>
+    public string? BackupId { get; init; }
 
     /// <summary>The location that the backup is of, where it was found from one above that.</summary>
     public string? BelongsTo { get; init; }

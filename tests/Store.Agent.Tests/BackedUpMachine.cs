@@ -32,7 +32,7 @@ sealed class BackedUpMachine : IDisposable
 
     public IBackupTarget Target { get; private set; }
 
-    public BackupCatalogue Catalogue { get; private set; }
+    public BackupCatalog Catalog { get; private set; }
 
     public BackupWriter Writer { get; private set; }
 
@@ -40,7 +40,7 @@ sealed class BackedUpMachine : IDisposable
     public DateTimeOffset Now { get; private set; } = Start;
 
     /// <summary>Longer runs of deltas are put together as they are.</summary>
-    public long ShortBytesMax { get; init; } = MergeRule.ShortBytesMax;
+    public long ShortBytesMax { get; init; } = MergePolicy.ShortBytesMax;
 
     /// <summary>What the agent's keys grow old by.</summary>
     public FakeTimeProvider Clock { get; } = new(Start);
@@ -52,19 +52,19 @@ sealed class BackedUpMachine : IDisposable
     }
 
     /// <summary>As an agent does that starts: it knows nothing but what is there.</summary>
-    [MemberNotNull(nameof(Target), nameof(Catalogue), nameof(Writer))]
+    [MemberNotNull(nameof(Target), nameof(Catalog), nameof(Writer))]
     public void Connect(IBackupTarget target)
     {
         Target = target;
         key = keys is null ? null : BackupKey.Of(keys.OfAgents, Clock);
-        Catalogue = new(target, key);
-        Writer = new(target, Catalogue, key, Scratch);
+        Catalog = new(target, key);
+        Writer = new(target, Catalog, key, Scratch);
     }
 
     /// <summary>What the other backups lack, or everything when they cannot be gone on from.</summary>
     public async Task<Manifest> TakeNextAsync(CancellationToken cancellationToken)
     {
-        var newest = RecoveryPlan.Newest((await Catalogue.ReadAsync(Cluster, cancellationToken)).Backups)?.Chain[^1];
+        var newest = RecoveryPlan.Newest((await Catalog.ReadAsync(Cluster, cancellationToken)).Backups)?.Chain[^1];
         return await TakeAsync(
             newest is null || newest.To < Machine.View.Compacted.Value ? null : newest,
             cancellationToken
@@ -105,11 +105,11 @@ sealed class BackedUpMachine : IDisposable
     {
         var reader = new BackupReader(Target, key);
         if (
-            MergeRule.Next((await Catalogue.ReadAsync(Cluster, cancellationToken)).Backups, reader.Opens, ShortBytesMax)
+            MergePolicy.Next((await Catalog.ReadAsync(Cluster, cancellationToken)).Backups, reader.Opens, ShortBytesMax)
             is not { } run
         )
             return false;
-        await new DeltaMerge(Catalogue, reader, Writer, Scratch, "test").RunAsync(
+        await new BackupMerger(Catalog, reader, Writer, Scratch, "test").RunAsync(
             run,
             BackupName.NewId(Now, ids++),
             Pace.None,
@@ -127,8 +127,8 @@ sealed class BackedUpMachine : IDisposable
 
     public async Task<Machine> RestoreAsync(RecoveryTarget target, BackupKey? key, CancellationToken cancellationToken)
     {
-        var plan = BackupChoice.Find(
-            await new BackupCatalogue(Target, key).ReadAsync("", cancellationToken),
+        var plan = RecoveryPlanner.Find(
+            await new BackupCatalog(Target, key).ReadAsync("", cancellationToken),
             null,
             target
         );

@@ -12,7 +12,7 @@ sealed record FuzzTarget(string Name, params Parser[] Parsers)
         new("etcd-snapshot", new SnapshotPages(), new SnapshotRows()),
         new("peer", new PeerMessages(), new SnapshotPieces()),
         new("data-directory", new WalSegments(), new SmallFiles(), new SavedIndexFile()),
-        new("backup", new BackupCatalog(), new BackupParts()),
+        new("backup", new BackupCatalogs(), new BackupParts()),
         new("configuration", new ConfigFiles(), new Flags(), new TimeExpressions(), new SrvResponses()),
         new("services", new ServiceCalls()),
         new("ports", new PortTraffic(isPeer: false), new PortTraffic(isPeer: true), new PeerChannels()),

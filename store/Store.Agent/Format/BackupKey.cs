@@ -20,7 +20,7 @@ public sealed class BackupKey
     const int IdBytes = 8;
 
     /// <summary>32 random bytes have fewer different values once in 10^20 times.</summary>
-    const int DifferentBytesLeast = 12;
+    const int DistinctBytesMin = 12;
 
     /// <summary>Letters of texts that samples have where a key is to be put.</summary>
     static readonly string[] PlaceholderWords = ["changeme", "replace", "openssl", "example", "placeholder"];
@@ -32,7 +32,7 @@ public sealed class BackupKey
     BackupKey(byte[] file, byte[] secret, RsaKey? pair, TimeProvider time)
     {
         digest = SHA256.HashData(file);
-        isGuessable = secret.Distinct().Count() < DifferentBytesLeast || IsPlaceholder(secret) || IsPlaceholder(file);
+        isGuessable = secret.Distinct().Count() < DistinctBytesMin || IsPlaceholder(secret) || IsPlaceholder(file);
         Id = Convert.ToHexStringLower(Derive(secret, "storecluster backup key id").AsSpan(0, IdBytes));
         Sealing = Derive(secret, "storecluster backup manifests");
         DataKeys = new(Derive(secret, "storecluster backup objects"), pair, time);

@@ -20,7 +20,7 @@ static partial class BackupName
     const string Manifests = "/backups/",
         Parts = "/parts/",
         Extension = ".json",
-        Drill = "/drill.json";
+        VerificationFile = "/drill.json";
     const string IdTime = "yyyyMMdd'T'HHmmss'Z'";
 
     public static string NewId(DateTimeOffset now, uint chance) =>
@@ -63,9 +63,9 @@ static partial class BackupName
         string.Create(CultureInfo.InvariantCulture, $"{folder}{Parts}{id}/{number:D5}");
 
     /// <summary>Of the last one.</summary>
-    public static string DrillOf(string folder) => folder + Drill;
+    public static string VerificationOf(string folder) => folder + VerificationFile;
 
-    public static bool IsDrill(string name) => name.EndsWith(Drill, StringComparison.Ordinal);
+    public static bool IsVerification(string name) => name.EndsWith(VerificationFile, StringComparison.Ordinal);
 
     public static bool IsManifest(string name) =>
         name.Contains(Manifests, StringComparison.Ordinal) && name.EndsWith(Extension, StringComparison.Ordinal);

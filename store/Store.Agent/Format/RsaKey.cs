@@ -9,7 +9,7 @@ namespace Store.Agent;
 /// </summary>
 sealed class RsaKey
 {
-    const int BitsLeast = 2048;
+    const int BitsMin = 2048;
     const int IdBytes = 8;
     const string Made = "openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072";
 
@@ -31,7 +31,7 @@ sealed class RsaKey
     public static bool TryRead(string pem, [NotNullWhen(true)] out RsaKey? key, out string problem)
     {
         key = null;
-        problem = $"its PEM is no RSA key of {BitsLeast} bits or more; make one with: {Made}";
+        problem = $"its PEM is no RSA key of {BitsMin} bits or more; make one with: {Made}";
         if (pem.Contains("ENCRYPTED", StringComparison.Ordinal))
         {
             problem =
@@ -43,7 +43,7 @@ sealed class RsaKey
         {
             using var rsa = RSA.Create();
             rsa.ImportFromPem(pem);
-            if (rsa.KeySize >= BitsLeast)
+            if (rsa.KeySize >= BitsMin)
                 key = new(rsa, pem.Contains("PRIVATE", StringComparison.Ordinal));
         }
         catch (Exception e) when (e is ArgumentException or CryptographicException)

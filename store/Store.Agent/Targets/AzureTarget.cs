@@ -11,10 +11,10 @@ public sealed class AzureTarget : IBackupTarget
 {
     readonly LocationOptions.Azure options;
     readonly int pageMax;
-    readonly ServerConnections connections;
+    readonly ServerConnector connections;
     readonly HttpClient http;
-    readonly AzureAccess access;
-    readonly RepeatedRequests requests;
+    readonly AzureClientCache access;
+    readonly RequestRetrier requests;
 
     /// <param name="pageMax">How many objects one answer lists.</param>
     public AzureTarget(LocationOptions.Azure options, int pageMax = 5000)
@@ -23,10 +23,10 @@ public sealed class AzureTarget : IBackupTarget
         this.pageMax = pageMax;
         connections = new(
             options.Endpoint,
-            authorityFile: null,
+            caFile: null,
             "name a file with its authority in the variable SSL_CERT_FILE"
         );
-        http = new(new BoundedAnswers(connections.Handler(options.RequestMax / 6), followsAmazon: false))
+        http = new(new BoundedResponseHandler(connections.Handler(options.RequestMax / 6), followsAmazon: false))
         {
             Timeout = Timeout.InfiniteTimeSpan,
         };
@@ -73,16 +73,16 @@ public sealed class AzureTarget : IBackupTarget
     public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
         GetAsync(name, int.MaxValue, cancellationToken);
 
-    public Task<byte[]?> GetAsync(string name, int bytesMost, CancellationToken cancellationToken) =>
+    public Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
         requests.RunAsync(
             async limit =>
             {
                 try
                 {
                     using var answer = (await Blob(name).DownloadStreamingAsync(cancellationToken: limit)).Value;
-                    if (answer.Details.ContentLength > bytesMost)
-                        throw IBackupTarget.TooLarge(Location, name, bytesMost);
-                    return await RepeatedRequests.BodyAsync(answer.Content, answer.Details.ContentLength, limit);
+                    if (answer.Details.ContentLength > bytesMax)
+                        throw IBackupTarget.TooLarge(Location, name, bytesMax);
+                    return await RequestRetrier.BodyAsync(answer.Content, answer.Details.ContentLength, limit);
                 }
                 catch (RequestFailedException e) when (e.ErrorCode == BlobErrorCode.BlobNotFound)
                 {
@@ -100,7 +100,7 @@ public sealed class AzureTarget : IBackupTarget
                 {
                     var range = new BlobDownloadOptions { Range = new(from, bytes) };
                     using var answer = (await Blob(name).DownloadStreamingAsync(range, limit)).Value;
-                    return await RepeatedRequests.BodyAsync(
+                    return await RequestRetrier.BodyAsync(
                         answer.Content,
                         Math.Min(answer.Details.ContentLength, bytes),
                         limit
@@ -116,7 +116,7 @@ public sealed class AzureTarget : IBackupTarget
 
     public async Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken)
     {
-        var listed = new ListedObjects(Location, options.KeyOf(""), options.KeyOf(prefix));
+        var listed = new ObjectListing(Location, options.KeyOf(""), options.KeyOf(prefix));
         for (string? next = null; ; )
         {
             var page = await requests.RunAsync(
@@ -168,11 +168,11 @@ public sealed class AzureTarget : IBackupTarget
                 when answer.ErrorCode == BlobErrorCode.BlobArchived
                     || answer.ErrorCode == BlobErrorCode.BlobBeingRehydrated => (
                 BackupFailure.Damaged,
-                RepeatedRequests.Archived
+                RequestRetrier.Archived
             ),
             RequestFailedException { Status: not 0 } answer => (
                 KindOf(answer),
-                RepeatedRequests.Refusal(answer.Status, answer.ErrorCode)
+                RequestRetrier.Refusal(answer.Status, answer.ErrorCode)
                     + (
                         answer is { Status: (int)HttpStatusCode.BadRequest, ErrorCode: null or "" }
                             ? connections.AskFor("https")

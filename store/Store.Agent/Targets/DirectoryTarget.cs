@@ -56,14 +56,14 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
     public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
         GetAsync(name, int.MaxValue, cancellationToken);
 
-    public Task<byte[]?> GetAsync(string name, int bytesMost, CancellationToken cancellationToken) =>
+    public Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
         Run<byte[]?>(() =>
         {
             try
             {
                 var file = new FileInfo(PathOf(name));
-                if (file.Exists && file.Length > bytesMost)
-                    throw IBackupTarget.TooLarge(root, name, bytesMost);
+                if (file.Exists && file.Length > bytesMax)
+                    throw IBackupTarget.TooLarge(root, name, bytesMax);
                 // Pipes and devices have no length, and opening one may never end.
                 return file.Exists && file.Length == 0 ? [] : Disk.Read(file.FullName);
             }

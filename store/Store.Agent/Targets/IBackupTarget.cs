@@ -23,9 +23,9 @@ public interface IBackupTarget : IDisposable
 
     /// <summary>Not more of it than that: whoever can write to the location can put anything there.</summary>
     /// <exception cref="BackupException">Damaged: it is larger.</exception>
-    async Task<byte[]?> GetAsync(string name, int bytesMost, CancellationToken cancellationToken) =>
-        await GetAsync(name, cancellationToken) is var content && content?.Length > bytesMost
-            ? throw TooLarge(Location, name, bytesMost)
+    async Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
+        await GetAsync(name, cancellationToken) is var content && content?.Length > bytesMax
+            ? throw TooLarge(Location, name, bytesMax)
             : content;
 
     /// <summary>A piece of an object that may be too large for memory: what there is from there on, and not more than
@@ -35,10 +35,10 @@ public interface IBackupTarget : IDisposable
             ? content[(int)Math.Min(from, content.Length)..(int)Math.Min(from + bytes, content.Length)]
             : null;
 
-    static BackupException TooLarge(string location, string name, int bytesMost) =>
+    static BackupException TooLarge(string location, string name, int bytesMax) =>
         new(
             BackupFailure.Damaged,
-            $"{location}: the object {ForeignText.Name(name)} is damaged: it has more than the {bytesMost} bytes that"
+            $"{location}: the object {UntrustedText.Name(name)} is damaged: it has more than the {bytesMax} bytes that"
                 + " it may have"
         );
 

@@ -35,7 +35,7 @@ public abstract record LocationOptions
 
         /// <summary>With the authorities (PEM) that the server's certificate has to be of; null for the
         /// machine's.</summary>
-        public string? AuthorityFile { get; init; }
+        public string? CaFile { get; init; }
 
         /// <summary>What the server is told to encrypt objects with; null leaves it to the bucket.</summary>
         public S3Encryption? Encryption { get; init; }

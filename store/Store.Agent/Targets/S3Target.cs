@@ -20,9 +20,9 @@ public sealed class S3Target : IBackupTarget
 {
     readonly LocationOptions.S3 options;
     readonly int pageMax;
-    readonly ServerConnections connections;
+    readonly ServerConnector connections;
     readonly AmazonS3Client client;
-    readonly RepeatedRequests requests;
+    readonly RequestRetrier requests;
 
     /// <param name="pageMax">How many objects one answer lists.</param>
     public S3Target(LocationOptions.S3 options, int pageMax = 1000)
@@ -31,7 +31,7 @@ public sealed class S3Target : IBackupTarget
         this.pageMax = pageMax;
         connections = new(
             options.Endpoint,
-            options.AuthorityFile,
+            options.CaFile,
             "give its authority with --s3-cacert (on Kubernetes the field is s3.caSecretRef)",
             options.PathStyle || options.Endpoint is null
                 ? null
@@ -60,7 +60,8 @@ public sealed class S3Target : IBackupTarget
         }
         client =
             options.CredentialsFolder is { } folder ? new(new MountedCredentials(folder), config)
-            : WebIdentity.FromEnvironment(Environment.GetEnvironmentVariable) is { } identity ? new(identity, config)
+            : WebIdentityCredentials.FromEnvironment(Environment.GetEnvironmentVariable) is { } identity
+                ? new(identity, config)
             : new(config);
     }
 
@@ -98,16 +99,16 @@ public sealed class S3Target : IBackupTarget
     public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
         GetAsync(name, int.MaxValue, cancellationToken);
 
-    public Task<byte[]?> GetAsync(string name, int bytesMost, CancellationToken cancellationToken) =>
+    public Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
         requests.RunAsync(
             async limit =>
             {
                 try
                 {
                     using var answer = await client.GetObjectAsync(options.Bucket, options.KeyOf(name), limit);
-                    if (answer.ContentLength > bytesMost)
-                        throw IBackupTarget.TooLarge(Location, name, bytesMost);
-                    return await RepeatedRequests.BodyAsync(answer.ResponseStream, answer.ContentLength, limit);
+                    if (answer.ContentLength > bytesMax)
+                        throw IBackupTarget.TooLarge(Location, name, bytesMax);
+                    return await RequestRetrier.BodyAsync(answer.ResponseStream, answer.ContentLength, limit);
                 }
                 catch (AmazonS3Exception e)
                     when (e is { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
@@ -131,7 +132,7 @@ public sealed class S3Target : IBackupTarget
                         ByteRange = new(from, from + bytes - 1),
                     };
                     using var answer = await client.GetObjectAsync(request, limit);
-                    return await RepeatedRequests.BodyAsync(
+                    return await RequestRetrier.BodyAsync(
                         answer.ResponseStream,
                         Math.Min(answer.ContentLength, bytes),
                         limit
@@ -148,7 +149,7 @@ public sealed class S3Target : IBackupTarget
 
     public async Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken)
     {
-        var listed = new ListedObjects(Location, options.KeyOf(""), options.KeyOf(prefix));
+        var listed = new ObjectListing(Location, options.KeyOf(""), options.KeyOf(prefix));
         var request = new ListObjectsV2Request
         {
             BucketName = options.Bucket,
@@ -218,7 +219,7 @@ public sealed class S3Target : IBackupTarget
             // That one is lost for now. A failure of the place would keep all others from being used, too.
             AmazonServiceException { ErrorCode: "InvalidObjectState" } => (
                 BackupFailure.Damaged,
-                RepeatedRequests.Archived
+                RequestRetrier.Archived
             ),
             // Amazon's client lists each place where it looked.
             (AmazonClientException or AmazonServiceException { StatusCode: default(HttpStatusCode) })
@@ -232,7 +233,7 @@ public sealed class S3Target : IBackupTarget
             AmazonServiceException { StatusCode: default(HttpStatusCode) } => null,
             AmazonServiceException answer => (
                 KindOf(answer),
-                RepeatedRequests.Refusal((int)answer.StatusCode, answer.ErrorCode) + HintOf(answer)
+                RequestRetrier.Refusal((int)answer.StatusCode, answer.ErrorCode) + HintOf(answer)
             ),
             AmazonClientException => (BackupFailure.Unreachable, e.Message),
             _ => null,
@@ -271,10 +272,10 @@ public sealed class S3Target : IBackupTarget
             _ => BackupFailure.Unreachable,
         };
 
-    sealed class Clients(ServerConnections connections, LocationOptions.S3 options) : HttpClientFactory
+    sealed class Clients(ServerConnector connections, LocationOptions.S3 options) : HttpClientFactory
     {
         public override HttpClient CreateHttpClient(IClientConfig clientConfig) =>
-            new(new BoundedAnswers(connections.Handler(options.RequestMax / 6), options.Endpoint is null))
+            new(new BoundedResponseHandler(connections.Handler(options.RequestMax / 6), options.Endpoint is null))
             {
                 Timeout = Timeout.InfiniteTimeSpan,
             };

@@ -52,30 +52,30 @@ public sealed class PartTests
     public void A_manifest_with_one_other_bit_is_none(bool encrypted)
     {
         var key = encrypted ? Key : null;
-        var text = ManifestText.Write(ManifestOf.Full(7) with { KeyId = key?.Id }, key);
-        var read = ManifestText.Read("name", text, key);
+        var text = ManifestSerializer.Write(ManifestOf.Full(7) with { KeyId = key?.Id }, key);
+        var read = ManifestSerializer.Read("name", text, key);
         Assert.Equal((7, "full"), (read.To, read.Kind.ToString().ToLowerInvariant()));
         for (var at = 0; at < text.Length - 1; at++)
         {
             var damaged = text.ToArray();
             damaged[at] ^= 1;
-            Assert.Throws<BackupException>(() => ManifestText.Read("name", damaged, key));
-            Assert.Throws<BackupException>(() => ManifestText.Read("name", text[..at], key));
+            Assert.Throws<BackupException>(() => ManifestSerializer.Read("name", damaged, key));
+            Assert.Throws<BackupException>(() => ManifestSerializer.Read("name", text[..at], key));
         }
     }
 
     [Fact]
     public void A_manifest_of_another_key_says_which_it_needs()
     {
-        var text = ManifestText.Write(ManifestOf.Full(7) with { KeyId = Key.Id }, Key);
+        var text = ManifestSerializer.Write(ManifestOf.Full(7) with { KeyId = Key.Id }, Key);
         Assert.Contains(
             $"encrypted with key {Key.Id}, and --encryption-key-file holds key {Other.Id}",
-            Assert.Throws<BackupException>(() => ManifestText.Read("m", text, Other)).Message,
+            Assert.Throws<BackupException>(() => ManifestSerializer.Read("m", text, Other)).Message,
             StringComparison.Ordinal
         );
         Assert.Contains(
             "give its key with --encryption-key-file",
-            Assert.Throws<BackupException>(() => ManifestText.Read("m", text, null)).Message,
+            Assert.Throws<BackupException>(() => ManifestSerializer.Read("m", text, null)).Message,
             StringComparison.Ordinal
         );
     }
@@ -86,7 +86,7 @@ public sealed class PartTests
             "the backup is not encrypted",
             Assert
                 .Throws<BackupException>(() =>
-                    ManifestText.Read("m", ManifestText.Write(ManifestOf.Full(7), null), Key)
+                    ManifestSerializer.Read("m", ManifestSerializer.Write(ManifestOf.Full(7), null), Key)
                 )
                 .Message,
             StringComparison.Ordinal

@@ -85,11 +85,11 @@ public sealed class PublicKeyTests : IDisposable
             )
         );
         var (name, content) = target.Objects.Last(stored => BackupName.IsManifest(stored.Key));
-        var json = SealedText.Read(content).Json.TrimEnd('\n');
+        var json = SignedJson.Read(content).Json.TrimEnd('\n');
         foreach (var key in new[] { null, forger })
         {
-            target.Objects[name] = SealedText.Write(json, key);
-            var read = await new BackupCatalogue(target, BackupKey.Of(KeyFiles.Pair.OfOwner)).ReadAsync("", Stop);
+            target.Objects[name] = SignedJson.Write(json, key);
+            var read = await new BackupCatalog(target, BackupKey.Of(KeyFiles.Pair.OfOwner)).ReadAsync("", Stop);
             Assert.Contains(name, Assert.Single(read.Unusable).Message, StringComparison.Ordinal);
         }
     }
@@ -102,11 +102,13 @@ public sealed class PublicKeyTests : IDisposable
     public void A_manifest_whose_keys_make_no_sense_is_none(string change)
     {
         var key = BackupKey.Of(KeyFiles.Pair.OfOwner);
-        var manifest = JsonNode.Parse(SealedText.Read(ManifestText.Write(ManifestOf.Full(7), key)).Json)!.AsObject();
+        var manifest = JsonNode
+            .Parse(SignedJson.Read(ManifestSerializer.Write(ManifestOf.Full(7), key)).Json)!
+            .AsObject();
         foreach (var (field, value) in JsonNode.Parse(change)!.AsObject())
             manifest[field] = value?.DeepClone();
         Assert.Throws<BackupException>(() =>
-            ManifestText.Read("m", SealedText.Write(manifest.ToJsonString(), key), key)
+            ManifestSerializer.Read("m", SignedJson.Write(manifest.ToJsonString(), key), key)
         );
     }
 
@@ -171,15 +173,15 @@ public sealed class PublicKeyTests : IDisposable
         using var backups = new BackedUpMachine(KeyFiles.Pair, new MemoryTarget());
         backups.Machine.Put("a", "0");
         await backups.TakeFullAsync(Stop);
-        for (var i = 1; i <= 3 * MergeRule.RunLength; i++)
+        for (var i = 1; i <= 3 * MergePolicy.RunLength; i++)
         {
             backups.Machine.Put("a", $"{i}");
             await backups.TakeNextAsync(Stop);
-            if (i == MergeRule.RunLength + 5)
+            if (i == MergePolicy.RunLength + 5)
                 backups.Connect(backups.Target);
             await backups.MergeAsync(Stop);
         }
-        var deltas = (await backups.Catalogue.ReadAsync("", Stop)).Backups.Where(backup => !backup.IsFull);
+        var deltas = (await backups.Catalog.ReadAsync("", Stop)).Backups.Where(backup => !backup.IsFull);
         Assert.Equal([1, 32, 1], deltas.OrderBy(delta => delta.To).Select(delta => delta.Contents.Length));
         foreach (var at in new[] { 5, 40, 70, 96 })
             Assert.Equal($"a={at}", (await backups.RestoreAsync(new RecoveryTarget.Revision(at + 2), Stop)).Dump());

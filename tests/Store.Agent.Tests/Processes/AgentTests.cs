@@ -432,7 +432,7 @@ public sealed class AgentTests : IDisposable
         }
 
         using var target = new DirectoryTarget(Location);
-        var listed = await new BackupCatalogue(target, null).ReadAsync("", cancelled);
+        var listed = await new BackupCatalog(target, null).ReadAsync("", cancelled);
         Assert.Empty(listed.Unusable);
         foreach (
             var manifest in listed.Backups.Where(backup =>
@@ -506,7 +506,7 @@ public sealed class AgentTests : IDisposable
             .EnumerateFiles(Location, "*", SearchOption.AllDirectories)
             .Select(file => new StoredObject(Path.GetRelativePath(Location, file), 0, DateTimeOffset.MinValue))
             .ToList();
-        return BackupCatalogue.Orphans(objects).Count;
+        return BackupCatalog.Orphans(objects).Count;
     }
 
     static async Task<long> PutAsync(MemberProcess member, string key, string value, CancellationToken cancelled) =>

@@ -87,7 +87,7 @@ public sealed class ControlTests : IDisposable
             http.Request.Headers.Authorization = $"HMAC {Convert.ToHexStringLower(proof)}";
         }
 
-        await FullBackupRequests.TakeAsync(http, new AgentState(), passwordFile: null, token: "token");
+        await FullBackupEndpoint.TakeAsync(http, new AgentState(), passwordFile: null, token: "token");
         Assert.Equal(code, http.Response.StatusCode);
     }
 

@@ -26,9 +26,9 @@ public sealed class DemandingBucketTests
         await using var server = await PrivateServer.StartAsync(AnswerAsync);
         using var open = (Location(server) with { Encryption = null }).Open();
         Assert.Equal(BackupFailure.Denied, (await FailAsync(open)).Failure);
-        using var unknown = (Location(server) with { AuthorityFile = null }).Open();
+        using var unknown = (Location(server) with { CaFile = null }).Open();
         Assert.Contains("certificate", (await FailAsync(unknown)).Message, StringComparison.OrdinalIgnoreCase);
-        using var missing = (Location(server) with { AuthorityFile = "/nowhere/ca.crt" }).Open();
+        using var missing = (Location(server) with { CaFile = "/nowhere/ca.crt" }).Open();
         Assert.Contains("/nowhere/ca.crt", (await FailAsync(missing)).Message, StringComparison.Ordinal);
     }
 
@@ -129,7 +129,7 @@ public sealed class DemandingBucketTests
         {
             Endpoint = server.Url,
             PathStyle = true,
-            AuthorityFile = server.AuthorityFile,
+            CaFile = server.CaFile,
             Encryption = new("aws:kms", "the-key"),
             CredentialsFolder = CredentialsFolder(),
         };

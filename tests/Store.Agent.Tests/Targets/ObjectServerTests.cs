@@ -103,7 +103,7 @@ public abstract class ObjectServerContract : TargetContract
         using var backups = new BackedUpMachine(target: server.Location(proxy.Url).Open());
         var failed = 0;
         // How many connections there are depends on the machine.
-        for (var i = 0; i < MergeRule.RunLength + 5 || (proxy.Faults <= 10 && i < 500); i++)
+        for (var i = 0; i < MergePolicy.RunLength + 5 || (proxy.Faults <= 10 && i < 500); i++)
         {
             backups.Machine.Put($"key-{i % 7}", $"{seed} {i}");
             try
@@ -122,7 +122,7 @@ public abstract class ObjectServerContract : TargetContract
         proxy.Unreliability = 0;
         backups.Connect(direct);
         await backups.TakeNextAsync(Cancelled);
-        foreach (var manifest in (await backups.Catalogue.ReadAsync("", Cancelled)).Backups)
+        foreach (var manifest in (await backups.Catalog.ReadAsync("", Cancelled)).Backups)
         {
             var restored = await backups.RestoreAsync(new RecoveryTarget.Revision(manifest.To), Cancelled);
             Assert.Equal(backups.Machine.Dump(manifest.To), restored.Dump());

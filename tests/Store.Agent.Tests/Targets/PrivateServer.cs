@@ -15,7 +15,7 @@ sealed class PrivateServer : IAsyncDisposable
 
     PrivateServer(RequestDelegate answer, string[] hosts)
     {
-        File.WriteAllText(AuthorityFile, authority.Pem);
+        File.WriteAllText(CaFile, authority.Pem);
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder
             .WebHost.UseKestrelCore()
@@ -27,7 +27,7 @@ sealed class PrivateServer : IAsyncDisposable
         application.Run(answer);
     }
 
-    public string AuthorityFile => Path.Combine(folder.FullName, "ca.crt");
+    public string CaFile => Path.Combine(folder.FullName, "ca.crt");
 
     public Uri Url => new(application.Urls.First());
 

@@ -38,7 +38,7 @@ public sealed class ServerConnectionTests : IDisposable
             StringComparison.Ordinal
         );
         var file = new SnapshotDownload(At("file"), _ => { });
-        var options = new UrlOptions(AuthorizationFile: null, AuthorityFile: null, PublicHostsOnly: false);
+        var options = new UrlOptions(AuthorizationFile: null, CaFile: null, PublicHostsOnly: false);
         var failure = await Assert.ThrowsAsync<BackupException>(() => file.SaveAsync(server.Url, options, Cancelled));
         Assert.Contains($"{why}give its authority with --http-cacert", failure.Message, StringComparison.Ordinal);
     }
@@ -50,7 +50,7 @@ public sealed class ServerConnectionTests : IDisposable
         using var other = new TestAuthority("other");
         await File.WriteAllTextAsync(At("other.crt"), other.Pem, Cancelled);
         await File.WriteAllTextAsync(At("empty.crt"), "", Cancelled);
-        Task<string> With(string file) => FailAsync(S3(server.Url) with { AuthorityFile = At(file) });
+        Task<string> With(string file) => FailAsync(S3(server.Url) with { CaFile = At(file) });
         Assert.Contains(
             $"is signed by CN=private, which is not in {At("other.crt")}",
             await With("other.crt"),
@@ -72,7 +72,7 @@ public sealed class ServerConnectionTests : IDisposable
     public async Task A_certificate_for_another_host_is_told_with_both_names()
     {
         await using var server = await PrivateServer.StartAsync(Refuse, "minio.example", "10.0.0.1");
-        var location = S3(server.Url) with { AuthorityFile = server.AuthorityFile };
+        var location = S3(server.Url) with { CaFile = server.CaFile };
         const string why = "the certificate of 127.0.0.1 is for minio.example, 10.0.0.1; ";
         Assert.Contains(
             $"{why}name the server as its certificate does",
@@ -149,7 +149,7 @@ public sealed class ServerConnectionTests : IDisposable
         var said = await RestoreAsync(
             new() { ["AWS_ENDPOINT_URL_S3"] = server.Url.ToString() },
             $"--s3-credentials-dir={folder.FullName}",
-            $"--s3-cacert={server.AuthorityFile}"
+            $"--s3-cacert={server.CaFile}"
         );
         Assert.Contains("(403)", said, StringComparison.Ordinal);
     }

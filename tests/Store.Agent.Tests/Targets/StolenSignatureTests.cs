@@ -37,7 +37,7 @@ public sealed class StolenSignatureTests : IDisposable
     [InlineData("http://azurite:10000", false)]
     [InlineData("http://azurite:10000/backups", false)]
     public void An_account_key_signs_for_Azure_and_for_emulators(string endpoint, bool maySign) =>
-        Assert.Equal(maySign, AzureAccess.MaySign(new Uri(endpoint), "payments"));
+        Assert.Equal(maySign, AzureClientCache.MaySign(new Uri(endpoint), "payments"));
 
     [Theory]
     [InlineData("https://payments.blob.core.windows.net", true)]
@@ -45,7 +45,7 @@ public sealed class StolenSignatureTests : IDisposable
     [InlineData("http://payments.blob.core.windows.net", false)]
     [InlineData("https://payments.blob.core.windows.net.evil.example", false)]
     public void Azures_own_servers_get_it(string endpoint, bool isAzures) =>
-        Assert.Equal(isAzures, AzureAccess.IsAzures(new Uri(endpoint)));
+        Assert.Equal(isAzures, AzureClientCache.IsAzures(new Uri(endpoint)));
 
     public void Dispose() => folder.Delete(recursive: true);
 }

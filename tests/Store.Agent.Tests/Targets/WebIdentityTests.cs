@@ -44,7 +44,7 @@ public sealed class WebIdentityTests
             ["AWS_WEB_IDENTITY_TOKEN_FILE"] = file,
             ["AWS_ENDPOINT_URL_STS"] = service.Urls.First(),
         };
-        AWSCredentials identity = WebIdentity.FromEnvironment(name => variables.GetValueOrDefault(name))!;
+        AWSCredentials identity = WebIdentityCredentials.FromEnvironment(name => variables.GetValueOrDefault(name))!;
         var credentials = await identity.GetCredentialsAsync();
         File.Delete(file);
         Assert.Equal(
@@ -52,6 +52,6 @@ public sealed class WebIdentityTests
             (credentials.AccessKey, credentials.SecretKey, credentials.Token)
         );
         Assert.Contains("WebIdentityToken=the-token", asked, StringComparison.Ordinal);
-        Assert.Null(WebIdentity.FromEnvironment(_ => null));
+        Assert.Null(WebIdentityCredentials.FromEnvironment(_ => null));
     }
 }

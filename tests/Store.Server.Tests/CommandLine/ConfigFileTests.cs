@@ -155,7 +155,7 @@ public sealed class ConfigFileTests : IDisposable
         Assert.Equal((false, true, true), (options.StrictReconfigCheck, options.ServesProfiles, options.ReusesPorts));
         var found = Assert.IsType<DiscoveryOptions.Service>(options.Discovery);
         Assert.Equal(
-            ("t", 2, TimeSpan.FromSeconds(3), "me", "secret", new("/c", "/k", "/ca", TrustsAnybody: false)),
+            ("t", 2, TimeSpan.FromSeconds(3), "me", "secret", new("/c", "/k", "/ca", InsecureSkipVerify: false)),
             (found.Token, found.Endpoints.Length, found.RequestTimeout, found.User, found.Password, found.Tls)
         );
         Assert.Contains("some-section-of-a-later-version", Assert.Single(options.Notices), StringComparison.Ordinal);

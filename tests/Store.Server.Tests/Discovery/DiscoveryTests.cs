@@ -84,7 +84,7 @@ public class DiscoveryTests
             files["member.crt"],
             files["member.key"],
             files["ca.crt"],
-            TrustsAnybody: false
+            InsecureSkipVerify: false
         );
         using var channel = GrpcChannel.ForAddress(
             registry.Url,
@@ -107,7 +107,7 @@ public class DiscoveryTests
             "--discovery-token=t3",
             $"--discovery-cert={tls.CertFile}",
             $"--discovery-key={tls.KeyFile}",
-            $"--discovery-cacert={tls.AuthorityFile}"
+            $"--discovery-cacert={tls.CaFile}"
         );
         var registered = await kv.RangeAsync(
             new()
@@ -132,16 +132,14 @@ public class DiscoveryTests
         Assert.Contains("true", await HealthAsync(tls), StringComparison.Ordinal);
         Assert.Contains(
             "true",
-            await HealthAsync(tls with { AuthorityFile = "", TrustsAnybody = true }),
+            await HealthAsync(tls with { CaFile = "", InsecureSkipVerify = true }),
             StringComparison.Ordinal
         );
-        await Assert.ThrowsAsync<HttpRequestException>(() => HealthAsync(tls with { AuthorityFile = "" }));
+        await Assert.ThrowsAsync<HttpRequestException>(() => HealthAsync(tls with { CaFile = "" }));
         await Assert.ThrowsAsync<HttpRequestException>(() => HealthAsync(tls with { CertFile = "", KeyFile = "" }));
         Assert.Equal(
             "--discovery-cacert /nowhere: no such file",
-            Assert
-                .Throws<ConfigurationException>(() => DiscoveryTls.Open(tls with { AuthorityFile = "/nowhere" }))
-                .Message
+            Assert.Throws<ConfigurationException>(() => DiscoveryTls.Open(tls with { CaFile = "/nowhere" })).Message
         );
     }
 

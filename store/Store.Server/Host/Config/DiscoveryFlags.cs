@@ -89,8 +89,8 @@ public abstract record DiscoveryOptions
 }
 
 /// <summary>Paths are empty where nothing was given.</summary>
-/// <param name="TrustsAnybody">Whoever answers is believed: secrecy without identity.</param>
-public sealed record DiscoveryTlsOptions(string CertFile, string KeyFile, string AuthorityFile, bool TrustsAnybody)
+/// <param name="InsecureSkipVerify">Whoever answers is believed: secrecy without identity.</param>
+public sealed record DiscoveryTlsOptions(string CertFile, string KeyFile, string CaFile, bool InsecureSkipVerify)
 {
-    public static readonly DiscoveryTlsOptions None = new("", "", "", TrustsAnybody: false);
+    public static readonly DiscoveryTlsOptions None = new("", "", "", InsecureSkipVerify: false);
 }

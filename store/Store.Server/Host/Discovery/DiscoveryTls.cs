@@ -23,16 +23,16 @@ sealed class DiscoveryTls(SslStreamCertificateContext? own, X509Certificate2Coll
         var (cert, key, authority) = (
             $"{CertFlag} {options.CertFile}",
             $"{KeyFlag} {options.KeyFile}",
-            $"{AuthorityFlag} {options.AuthorityFile}"
+            $"{AuthorityFlag} {options.CaFile}"
         );
         return new(
             TlsFiles.Contents(CertFlag, options.CertFile) is { } certificate
                 ? TlsMaterial.Certificate(cert, certificate, key, TlsFiles.Contents(KeyFlag, options.KeyFile))
                 : null,
-            TlsFiles.Contents(AuthorityFlag, options.AuthorityFile) is { } trusted
+            TlsFiles.Contents(AuthorityFlag, options.CaFile) is { } trusted
                 ? TlsMaterial.AuthoritiesIn(authority, trusted)
                 : null,
-            options.TrustsAnybody
+            options.InsecureSkipVerify
         );
     }
 

@@ -163,7 +163,7 @@ static class AgentCommand
             ScratchFolder = Path.GetFullPath(
                 Path.Combine(given.TextOrNull("scratch-dir") ?? "agent-scratch", "unfinished")
             ),
-            ScratchBytesMost = given.Number("scratch-limit") ?? ScratchLimitOf(Environment.GetEnvironmentVariable),
+            ScratchBytesMax = given.Number("scratch-limit") ?? ScratchLimitOf(Environment.GetEnvironmentVariable),
             Member = MemberOf(given),
             Schedule = new(
                 Positive(given, "full-interval", BackupSchedule.Default.FullInterval),

@@ -42,7 +42,7 @@ static class LocationFlags
                 Region = arguments.TextOrNull("s3-region"),
                 PathStyle = arguments.Has("s3-path-style"),
                 CredentialsFolder = arguments.TextOrNull("s3-credentials-dir"),
-                AuthorityFile = arguments.TextOrNull("s3-cacert"),
+                CaFile = arguments.TextOrNull("s3-cacert"),
                 Encryption = EncryptionOf(arguments),
             },
             LocationOptions.Azure container => container with

@@ -41,8 +41,10 @@ sealed class UnattendedMigration(
             tell($"{member.DataDirectory} holds this member already");
             return;
         }
-        await using var server = await Agent.Endpoint.ListenInClearAsync("listen-status-urls", listen, application =>
-            application.Run(AnswerAsync)
+        await using var server = await Agent.SidecarServer.ListenPlaintextAsync(
+            "listen-status-urls",
+            listen,
+            application => application.Run(AnswerAsync)
         );
         while (!await TryAsync(stopping))
             await Task.Delay(Pause, stopping);

@@ -63,8 +63,8 @@ sealed class BackupSource
     {
         var key = arguments.TextOrNull("encryption-key-file") is { } file ? BackupKey.Read(file) : null;
         using var opened = location.Open();
-        var content = await new BackupCatalogue(opened, key).ReadAsync("", CancellationToken.None);
-        var plan = BackupChoice.Find(content, arguments.TextOrNull("backup-cluster"), target);
+        var content = await new BackupCatalog(opened, key).ReadAsync("", CancellationToken.None);
+        var plan = RecoveryPlanner.Find(content, arguments.TextOrNull("backup-cluster"), target);
         using var scratch = new RestoreScratch(arguments, dataDirectory);
         RestoreSpace.Require(dataDirectory, scratch.Folder, plan.Chain.Sum(backup => backup.PlainBytes));
         using var unpacked = await UnpackAsync(plan, content, new(opened, key), new(scratch.Folder));
@@ -75,7 +75,7 @@ sealed class BackupSource
     /// <summary>Damage is found here, before anything is made of it; then what else there is is told.</summary>
     async Task<UnpackedBackups> UnpackAsync(
         RecoveryPlan plan,
-        CatalogueContent content,
+        CatalogContent content,
         BackupReader reader,
         ScratchSpace scratch
     )
@@ -84,16 +84,16 @@ sealed class BackupSource
         {
             return await UnpackedBackups.OpenAsync(plan, reader, scratch, CancellationToken.None);
         }
-        catch (BackupException e) when (e.Backup is { } damaged)
+        catch (BackupException e) when (e.BackupId is { } damaged)
         {
             var cluster = content.Backups.Where(backup => backup.Folder == plan.Chain[0].Folder).ToList();
-            var sound = await SoundPlan.FindAsync(plan, damaged, cluster, reader, scratch, CancellationToken.None);
+            var sound = await FallbackPlan.FindAsync(plan, damaged, cluster, reader, scratch, CancellationToken.None);
             throw new BackupException(
                 e.Failure,
                 e.Message
                     + Instead(
                         sound,
-                        cluster.Count == content.Backups.Count ? null : BackupChoice.NameOf(content, damaged)
+                        cluster.Count == content.Backups.Count ? null : RecoveryPlanner.NameOf(content, plan.Chain[0])
                     ),
                 e
             );

@@ -103,7 +103,7 @@ static class MemberFlags
         return new(url, Of("cacert"), cert, key, user, PasswordFile: null)
         {
             Password = password,
-            TrustsAnybody = Of("insecure-skip-tls-verify") is "true" or "1",
+            InsecureSkipVerify = Of("insecure-skip-tls-verify") is "true" or "1",
         };
     }
 

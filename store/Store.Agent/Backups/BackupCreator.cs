@@ -1,0 +1,175 @@
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using Store.Protocol.Backup;
+using Store.Storage;
+
+namespace Store.Agent;
+
+/// <summary>
+/// Takes one backup: brings the member's copy into scratch as fast as it comes, then stores it from there. A target
+/// that is slow or does not answer costs the member nothing: it holds its view of the state only as long as the copy
+/// takes.
+/// </summary>
+/// <param name="fullRateLimit">Bytes a second for full backups; 0 for no limit.</param>
+public sealed class BackupCreator(
+    MemberClient member,
+    BackupWriter writer,
+    ScratchSpace scratch,
+    long fullRateLimit,
+    TimeProvider time
+)
+{
+    /// <summary>
+    /// Bytes a second that the member reads a delta at, and that it is brought, stored and verified at, at least: what
+    /// 2,000 writes a second leave every two seconds takes an eighth of a second on each way, and not a processor for
+    /// the moments in which requests would wait for it. On the agent's ways a longer one takes no longer, so that
+    /// backups keep up.
+    /// </summary>
+    const long DeltaRate = 32 << 20;
+    const int WaysASecond = 8;
+
+    /// <param name="newest">What the backups end with; the new one belongs to the same history if it goes on from
+    /// there.</param>
+    /// <param name="sequence">See <see cref="Manifest.Sequence"/>.</param>
+    /// <param name="begun">Is told what it will be as soon as that is known, long before it is there: deltas can go on
+    /// from it.</param>
+    public async Task<Manifest> FullAsync(
+        Manifest? newest,
+        long sequence,
+        Action<Manifest> begun,
+        CancellationToken cancellationToken
+    )
+    {
+        using var copy = await member.CopyAsync(
+            newest?.To ?? 0,
+            whole: true,
+            withHash: false,
+            fullRateLimit,
+            cancellationToken
+        ) ?? throw new BackupException(BackupFailure.Member, "the member refused a whole copy");
+        var draft = Draft(copy.Head) with { Sequence = sequence };
+        if (newest is not null && GoesOn(copy.Head, newest))
+            draft = draft with { History = newest.History };
+        begun(draft);
+        return await StoreAsync(copy, draft, fullRateLimit, cancellationToken);
+    }
+
+    /// <param name="withHash">For a drill that is to compare it.</param>
+    /// <returns>Null when the member's history does not go on from there; a full backup does.</returns>
+    public async Task<Manifest?> DeltaAsync(Manifest after, bool withHash, CancellationToken cancellationToken)
+    {
+        using var copy = await member.CopyAsync(after.To, whole: false, withHash, DeltaRate, cancellationToken);
+        if (copy is null || !GoesOn(copy.Head, after))
+            return null;
+        var draft = Draft(copy.Head) with
+        {
+            Kind = BackupKind.Delta,
+            From = after.To,
+            History = after.History,
+            Sequence = after.Sequence,
+        };
+        return await StoreAsync(copy, draft, Math.Max(DeltaRate, WaysASecond * draft.PlainBytes), cancellationToken);
+    }
+
+    internal static string NewId(DateTimeOffset now) =>
+        BackupName.NewId(now, BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint))));
+
+    /// <summary>
+    /// A cluster that was put back to a snapshot may have the same id and, in time, the same revisions with other
+    /// content. Each revision takes an entry of the log at least, and what the shared revision changed must be the
+    /// same.
+    /// </summary>
+    static bool GoesOn(CopyHead head, Manifest after) =>
+        BackupName.FolderOf(BackupName.Number(head.ClusterId), IncarnationOf(head)) == after.Folder
+        && head.HasAfterMark
+        && head.AfterMark == after.Mark
+        && head.AppliedIndex >= after.AppliedIndex + (ulong)(head.Revision - after.To);
+
+    static string? IncarnationOf(CopyHead head) => head.Incarnation == 0 ? null : BackupName.Number(head.Incarnation);
+
+    async Task<Manifest> StoreAsync(
+        MemberCopy copy,
+        Manifest draft,
+        long bytesPerSecond,
+        CancellationToken cancellationToken
+    )
+    {
+        var pace = new Pace(bytesPerSecond, time);
+        using var file = new ScratchFile(scratch, draft.Id + ".copy", draft.PlainBytes);
+        await SaveAsync(copy, file.Path, pace, cancellationToken);
+        return await writer.WriteAsync(draft, PiecesOf(file.Path, cancellationToken), pace, cancellationToken);
+    }
+
+    /// <summary>A full one, and the first of its history.</summary>
+    Manifest Draft(CopyHead head)
+    {
+        var id = NewId(time.GetUtcNow());
+        return new()
+        {
+            Format = Manifest.PlainFormat,
+            Id = id,
+            History = id,
+            Kind = BackupKind.Full,
+            ClusterId = BackupName.Number(head.ClusterId),
+            Incarnation = IncarnationOf(head),
+            MemberId = BackupName.Number(head.MemberId),
+            From = 0,
+            To = head.Revision,
+            Compacted = head.CompactRevision,
+            AppliedIndex = head.AppliedIndex,
+            Mark = head.Mark,
+            KvHash = head.HasKvHash ? head.KvHash : null,
+            Points =
+            [
+                new(head.Revision, DateTimeOffset.FromUnixTimeMilliseconds(head.TimeMs))
+                {
+                    Epoch = head.ClockEpoch,
+                    OffsetMs = head.ClockOffsetMs,
+                },
+            ],
+            PlainBytes = head.SizeBytes,
+            Parts = [],
+            Version = head.Version,
+        };
+    }
+
+    static async Task SaveAsync(MemberCopy copy, string path, Pace pace, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var file = PrivateFile.Create(path, Disk.CallBytesMax);
+            await foreach (var blob in copy.ReadAsync(cancellationToken))
+            {
+                await file.WriteAsync(blob, cancellationToken);
+                await pace.PassAsync(blob.Length, cancellationToken);
+            }
+        }
+        catch (IOException e)
+        {
+            throw new BackupException(
+                BackupFailure.Full,
+                $"{path}: the member's copy cannot be kept: {e.Message}; give --scratch-dir more space than"
+                    + " the store takes",
+                e
+            );
+        }
+    }
+
+    static async IAsyncEnumerable<ReadOnlyMemory<byte>> PiecesOf(
+        string path,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        await using var file = new FileStream(
+            path,
+            FileMode.Open,
+            FileAccess.Read,
+            FileShare.Read,
+            bufferSize: 0,
+            FileOptions.SequentialScan
+        );
+        var piece = new byte[Disk.CallBytesMax];
+        while (await file.ReadAsync(piece, cancellationToken) is > 0 and var count)
+            yield return piece.AsMemory(0, count);
+    }
+}

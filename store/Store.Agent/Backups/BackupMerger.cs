@@ -1,0 +1,59 @@
+namespace Store.Agent;
+
+/// <summary>Makes one delta of many, and removes these: first the new one is published, then the old ones lose their
+/// manifests. Between the two both restore.</summary>
+sealed class BackupMerger(
+    BackupCatalog catalog,
+    BackupReader reader,
+    BackupWriter writer,
+    ScratchSpace scratch,
+    string version
+)
+{
+    /// <param name="run">As <see cref="MergePolicy.Next"/> gives it.</param>
+    public async Task<Manifest> RunAsync(MergeBatch run, string id, Pace pace, CancellationToken cancellationToken)
+    {
+        var (deltas, last) = (run.Deltas, run.Deltas[^1]);
+        var draft = last with
+        {
+            Id = id,
+            From = deltas[0].From,
+            Points = MergePolicy.Points(deltas),
+            Level = last.Level + 1,
+            PlainBytes = run.PlainBytes,
+            Version = version,
+        };
+        var merged = run.Merged
+            ?? (
+                run.IsRewritten
+                    ? await RewriteAsync(deltas, draft, pace, cancellationToken)
+                    : await writer.PackAsync(draft, deltas, pace, cancellationToken)
+            );
+        foreach (var delta in deltas)
+            await catalog.RemoveAsync(delta, cancellationToken);
+        return merged;
+    }
+
+    async Task<Manifest> RewriteAsync(
+        IReadOnlyList<Manifest> deltas,
+        Manifest draft,
+        Pace pace,
+        CancellationToken cancellationToken
+    )
+    {
+        using var unpacked = await UnpackedBackups.OpenAsync(new(deltas, draft.To), reader, scratch, cancellationToken);
+        using var image = await Task.Run(
+            () => new SnapshotImage(unpacked.Backend.Buckets, cancellationToken),
+            cancellationToken
+        );
+        return await writer.WriteAsync(
+            draft with
+            {
+                PlainBytes = image.Bytes,
+            },
+            image.ReadAsync(),
+            pace,
+            cancellationToken
+        );
+    }
+}

@@ -1,0 +1,51 @@
+using Microsoft.Extensions.Logging;
+
+namespace Store.Agent;
+
+/// <summary>Retention, merging, garbage: none of it is urgent, and all of it may be done by two agents at
+/// once.</summary>
+sealed class BackupCleanup(AgentOptions options, AgentServices parts, TimeProvider time, ILogger logger)
+{
+    static readonly TimeSpan InspectionIntervalMax = TimeSpan.FromMinutes(10);
+
+    readonly long startTimestamp = time.GetTimestamp();
+    readonly OrphanTracker grace = new(options.GarbageGrace, time);
+    TimeSpan nextInspection;
+
+    public async Task RunAsync(string folder, CancellationToken stopping)
+    {
+        var content = await parts.Catalog.ReadAsync(folder, stopping);
+        foreach (var expired in Expired(content, options.Retention, options.Schedule.FullInterval))
+        {
+            await parts.Catalog.RemoveAsync(expired, stopping);
+            AgentLog.Removed(logger, expired.Id, expired.To);
+        }
+        if (MergePolicy.Next((await parts.Catalog.ReadAsync(folder, stopping)).Backups, parts.Reader.Opens) is { } run)
+        {
+            var merged = await parts.Merge.RunAsync(
+                run,
+                BackupCreator.NewId(time.GetUtcNow()),
+                new(options.FullRateLimit, time),
+                stopping
+            );
+            AgentLog.Merged(logger, run.Deltas.Count, merged.From, merged.To, merged.StoredBytes);
+        }
+        // The wall clock may be set meanwhile.
+        var running = time.GetElapsedTime(startTimestamp);
+        if (running < nextInspection)
+            return;
+        var interval = options.GarbageGrace / 4;
+        nextInspection = running + (interval < InspectionIntervalMax ? interval : InspectionIntervalMax);
+        var collected = await parts.Catalog.CollectGarbageAsync(folder, grace, stopping);
+        if (collected > 0)
+            AgentLog.CollectedGarbage(logger, collected);
+    }
+
+    /// <summary>None while a backup cannot be read that may be readable again: it would need the deltas behind
+    /// it.</summary>
+    internal static IReadOnlyList<Manifest> Expired(
+        CatalogContent content,
+        RetentionPolicy retention,
+        TimeSpan fullInterval = default
+    ) => content.Unusable.Any(one => one.MayReturn) ? [] : Retention.Expired(content.Backups, retention, fullInterval);
+}

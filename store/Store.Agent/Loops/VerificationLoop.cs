@@ -1,0 +1,112 @@
+using Microsoft.Extensions.Logging;
+
+namespace Store.Agent;
+
+/// <summary>
+/// Has a drill from time to time, on the agent whose turn it is. Before it a delta is taken with the member's hash, so
+/// that there is something to compare. What is encrypted for a public key the agent can only read while it remembers
+/// what with (<see cref="DataKeys"/>): such a drill waits for the next full backup that the agent takes.
+/// </summary>
+sealed class VerificationLoop(
+    AgentOptions options,
+    AgentServices parts,
+    AgentState state,
+    TimeProvider time,
+    ILogger logger
+)
+{
+    static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
+
+    VerificationResult? last;
+
+    /// <summary>The cluster that <see cref="last"/> is of.</summary>
+    string readOf = "";
+
+    /// <summary>The full backup that only the private key reads: a newer one is waited for.</summary>
+    string? unreadable;
+
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        var wait = options.DrillInterval > TimeSpan.Zero ? TimeSpan.Zero : Timeout.InfiniteTimeSpan;
+        while (true)
+        {
+            await Task.Delay(wait, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (stopping.IsCancellationRequested)
+                return;
+            wait = LookInterval;
+            try
+            {
+                if (state.IsFirst && await IsDueAsync(state.Status, stopping))
+                    await DrillAsync(stopping);
+            }
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception e)
+            {
+                AgentLog.VerificationNotRun(logger, BackupException.Of(e).Message);
+                wait = RetryInterval;
+            }
+        }
+    }
+
+    /// <summary>What the target tells is read at the first look, and again before a drill: another agent may have held
+    /// one since.</summary>
+    async Task<bool> IsDueAsync(AgentStatus status, CancellationToken stopping)
+    {
+        if (status.Folder.Length == 0 || (unreadable is not null && status.LastFull?.Id == unreadable))
+            return false;
+        if (readOf == status.Folder && !IsDue(status))
+            return false;
+        last = await parts.VerificationStore.ReadAsync(status.Folder, stopping);
+        readOf = status.Folder;
+        if (last is not null)
+            state.SetVerification(last);
+        return IsDue(status);
+    }
+
+    bool IsDue(AgentStatus status) =>
+        VerificationSchedule.IsDue(
+            last?.At,
+            status.Older is [var oldest, ..] ? oldest.From : status.RecoverableFrom,
+            options.DrillInterval,
+            time.GetUtcNow()
+        );
+
+    async Task DrillAsync(CancellationToken stopping)
+    {
+        var folder = (await parts.Member.StatusAsync(stopping)).Folder;
+        var newest = RecoveryPlan.Newest((await parts.Catalog.ReadAsync(folder, stopping)).Backups);
+        if (newest is not null && !parts.Reader.Opens(newest))
+        {
+            unreadable = state.Status.LastFull?.Id;
+            AgentLog.VerificationDeferred(logger, unreadable ?? "");
+            return;
+        }
+        var told = newest is null ? null : await parts.Taker.DeltaAsync(newest.Chain[^1], withHash: true, stopping);
+        var result = await parts.RestoreVerifier.RunAsync(folder, told, stopping);
+        (last, readOf) = (result, folder);
+        await KeepAsync(folder, result, stopping);
+        state.SetVerification(result);
+        if (result.Problem is null)
+            AgentLog.VerificationPassed(logger, result.Revision, result.HashCompared, result.Took.TotalSeconds);
+        else
+            AgentLog.VerificationFailed(logger, result.Revision, result.Problem);
+    }
+
+    /// <summary>Before it is told, so that what was told outlives the agent. Without it the next agent holds a drill
+    /// too many.</summary>
+    async Task KeepAsync(string folder, VerificationResult result, CancellationToken stopping)
+    {
+        try
+        {
+            await parts.VerificationStore.WriteAsync(folder, result, stopping);
+        }
+        catch (BackupException e)
+        {
+            AgentLog.VerificationNotStored(logger, e.Message);
+        }
+    }
+}

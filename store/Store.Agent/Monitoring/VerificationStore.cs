@@ -1,0 +1,91 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Store.Agent;
+
+/// <summary>
+/// The last drill of a cluster, kept beside its backups: agents restart and take turns, and the interval from one drill
+/// to the next is the cluster's. Sealed as manifests are, so that with a key nobody without it can say that a drill was
+/// held.
+/// </summary>
+sealed class VerificationStore(IBackupTarget target, BackupKey? key)
+{
+    const int BytesMax = 4 << 10;
+
+    /// <returns>Null when there is none, or none that counts.</returns>
+    public async Task<VerificationResult?> ReadAsync(string folder, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return
+                await target.GetAsync(BackupName.VerificationOf(folder), BytesMax, cancellationToken) is { } content
+                && Open(content) is { Result: { } result } held
+                && held.Folder == folder
+                ? Told(result)
+                : null;
+        }
+        catch (BackupException e) when (e.Failure == BackupFailure.Damaged)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>People read in a status what is wrong. Without a key, whoever can write to the location could choose
+    /// the words.</summary>
+    VerificationResult Told(VerificationResult held) =>
+        held.Problem is not { } problem ? held
+        : key is null ? held with { Problem = "the drill failed; the log of the agent that held it says why" }
+        : held with { Problem = UntrustedText.Line(problem) };
+
+    /// <summary>The agent whose turn it is holds the drills, and the others find them at the location.</summary>
+    public async Task<VerificationResult?> LastAsync(AgentStatus status, CancellationToken cancellationToken)
+    {
+        if (status.Turn || status.Folder.Length == 0)
+            return status.LastDrill;
+        try
+        {
+            return await ReadAsync(status.Folder, cancellationToken);
+        }
+        catch (BackupException)
+        {
+            return status.LastDrill;
+        }
+    }
+
+    public Task WriteAsync(string folder, VerificationResult result, CancellationToken cancellationToken) =>
+        target.PutAsync(
+            BackupName.VerificationOf(folder),
+            SignedJson.Write(
+                JsonSerializer.Serialize(new(folder, result), VerificationJson.Default.StoredVerification),
+                key
+            ),
+            cancellationToken
+        );
+
+    StoredVerification? Open(byte[] content)
+    {
+        var text = SignedJson.Read(content);
+        if (!text.Holds(key))
+            return null;
+        try
+        {
+            return JsonSerializer.Deserialize(text.Json, VerificationJson.Default.StoredVerification);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}
+
+/// <param name="Folder">Where it belongs: a record that was copied to another cluster's folder counts for nothing
+/// there.</param>
+sealed record StoredVerification(string Folder, VerificationResult Result);
+
+[JsonSourceGenerationOptions(
+    WriteIndented = true,
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    RespectRequiredConstructorParameters = true
+)]
+[JsonSerializable(typeof(StoredVerification))]
+sealed partial class VerificationJson : JsonSerializerContext;

@@ -1,0 +1,53 @@
+namespace Store.Agent;
+
+/// <summary>Looks for what can be restored in place of a plan that met damage. What is offered was read, so that nobody
+/// is sent from one damaged backup to the next.</summary>
+public static class FallbackPlan
+{
+    /// <param name="failed">Whose chain was read up to the damaged backup.</param>
+    /// <param name="backups">Of the cluster that it is of.</param>
+    /// <param name="scratch">Takes one backup at a time, unpacked.</param>
+    /// <returns>The newest state before that of the plan; null when none can be restored.</returns>
+    public static async Task<RecoveryPlan?> FindAsync(
+        RecoveryPlan failed,
+        string damagedId,
+        IReadOnlyCollection<Manifest> backups,
+        BackupReader reader,
+        ScratchSpace scratch,
+        CancellationToken cancellationToken
+    )
+    {
+        var unsound = backups.Where(backup => backup.Id == damagedId).ToList();
+        var sound = failed.Chain.TakeWhile(backup => backup.Id != damagedId).ToList();
+        while (failed.Avoid(unsound, backups) is { } other)
+        {
+            try
+            {
+                foreach (var backup in other.Chain.Except(sound).ToList())
+                {
+                    using var read = await UnpackedBackups.OpenAsync(
+                        other with
+                        {
+                            Chain = [backup],
+                        },
+                        reader,
+                        scratch,
+                        cancellationToken
+                    );
+                    sound.Add(backup);
+                }
+                return other;
+            }
+            catch (BackupException e) when (e.BackupId is { } id)
+            {
+                unsound.AddRange(backups.Where(backup => backup.Id == id));
+            }
+            catch (BackupException)
+            {
+                // It cannot be read now: whether it is sound is seen when it is restored.
+                return other;
+            }
+        }
+        return null;
+    }
+}

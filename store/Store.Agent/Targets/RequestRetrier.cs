@@ -1,0 +1,89 @@
+namespace Store.Agent;
+
+/// <summary>
+/// Requests to a server across a network: every one has an end, is repeated a few times when that may help, its
+/// answer's body included, and then fails: the loop comes back later.
+/// </summary>
+/// <param name="requestMax">For one request with its body.</param>
+/// <param name="connections">Say what went wrong before there was an answer.</param>
+/// <param name="failureOf">What went wrong and how to say it, of what else the server's client throws. Null for what
+/// nobody foresaw: its clients throw anything where an answer is not what they expect. The first line is told.</param>
+sealed class RequestRetrier(
+    string location,
+    TimeSpan requestMax,
+    TimeSpan firstPause,
+    ServerConnector connections,
+    Func<Exception, (BackupFailure Failure, string Message)?> failureOf
+)
+{
+    const int Attempts = 4;
+    const int CodeLengthMax = 48;
+    const string NotUnderstood = "the answer cannot be understood; does a server of objects answer there?";
+
+    /// <summary>What to say of an object that the server has, and gives to nobody.</summary>
+    public const string Archived =
+        "a backup was moved to an archive, from which nothing can be read; bring it back from there, and let no"
+        + " lifecycle rule move or delete backups";
+
+    /// <param name="request">Given the end of its time.</param>
+    public async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> request, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            limit.CancelAfter(requestMax);
+            try
+            {
+                return await request(limit.Token);
+            }
+            catch (Exception e) when (!cancellationToken.IsCancellationRequested && FailureOf(e) is { } wrong)
+            {
+                if (wrong.Failure != BackupFailure.Unreachable || attempt == Attempts)
+                    throw new BackupException(
+                        wrong.Failure,
+                        $"{location}: {wrong.Message.Split('\n')[0].TrimEnd()}",
+                        e
+                    );
+            }
+            await Task.Delay(
+                firstPause * Math.Pow(2, attempt - 1) * (1 + Random.Shared.NextDouble() / 4),
+                cancellationToken
+            );
+        }
+    }
+
+    /// <summary>By the server's code, without any other word of it: who reads a status is not to read what stands at an
+    /// address that somebody else has named.</summary>
+    public static string Refusal(int status, string? code) =>
+        status is >= 200 and < 300 ? NotUnderstood
+        : IsCode(code) ? $"{code} ({status})"
+        : $"the server answered with status {status}";
+
+    static bool IsCode(string? code) =>
+        code is { Length: > 0 and <= CodeLengthMax }
+        && code.Replace("KMS.", "", StringComparison.Ordinal).All(char.IsAsciiLetterOrDigit);
+
+    /// <summary>An answer's body. One that was cut off is an answer that did not come, not a damaged object.</summary>
+    public static async Task<byte[]> BodyAsync(Stream body, long bytes, CancellationToken cancellationToken)
+    {
+        // No more than it was said to have, and memory for as much as has arrived: both are the server's word.
+        using var content = new MemoryStream((int)Math.Clamp(bytes, 0, 1 << 20));
+        var piece = new byte[64 << 10];
+        while (content.Length <= bytes && await body.ReadAsync(piece, cancellationToken) is > 0 and var count)
+            content.Write(piece, 0, count);
+        return content.Length == bytes
+            ? content.ToArray()
+            : throw new IOException($"the answer ended after {content.Length} of {bytes} bytes");
+    }
+
+    (BackupFailure Failure, string Message)? FailureOf(Exception e) =>
+        e switch
+        {
+            BackupException => null,
+            OperationCanceledException { InnerException: not TimeoutException } => (
+                BackupFailure.Unreachable,
+                $"no answer within {requestMax.TotalSeconds} s"
+            ),
+            _ => failureOf(e) ?? connections.FailureOf(e) ?? (BackupFailure.Unreachable, NotUnderstood),
+        };
+}

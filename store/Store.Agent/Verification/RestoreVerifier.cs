@@ -1,0 +1,130 @@
+using System.Diagnostics;
+using Store.State;
+using Store.Storage;
+
+namespace Store.Agent;
+
+/// <summary>
+/// Restores the newest backup for practice: from the target alone, into an engine on disk as a member would have it,
+/// which is then opened, and whose hash must be the one that the member told at that revision.
+/// </summary>
+public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, ScratchSpace scratch, TimeProvider time)
+{
+    /// <param name="told">A backup taken for this drill, with the member's hash. Where nothing was written since the
+    /// last one, or more was since, the newest backup does not end with it; its revision is compared all the same,
+    /// unless compaction has moved on in between.</param>
+    public async Task<VerificationResult> RunAsync(string cluster, Manifest? told, CancellationToken cancellationToken)
+    {
+        var (at, started) = (time.GetUtcNow(), Stopwatch.GetTimestamp());
+        var content = await catalog.ReadAsync(cluster, cancellationToken);
+        if (RecoveryPlan.Newest(content.Backups) is not { } plan)
+            return new(
+                at,
+                Stopwatch.GetElapsedTime(started),
+                0,
+                HashCompared: false,
+                "there is no full backup that can be restored"
+                    + (content.UnusableSummary is [var first, ..] ? $": {first}" : ""),
+                reader.Recipient is not null
+            );
+        var end = plan.Chain[^1];
+        var compared =
+            end.KvHash is not null ? end
+            : told is { KvHash: not null }
+            && told.History == end.History
+            && told.Compacted == end.Compacted
+            && told.To <= plan.Until
+                ? told
+            : null;
+        var problem = await FindProblemAsync(plan, compared, cancellationToken);
+        return new(
+            at,
+            Stopwatch.GetElapsedTime(started),
+            plan.Until,
+            compared is not null,
+            problem,
+            reader.Recipient is not null
+        );
+    }
+
+    async Task<string?> FindProblemAsync(RecoveryPlan plan, Manifest? compared, CancellationToken cancellationToken)
+    {
+        var folder = scratch.PathOf($"drill-{plan.Chain[^1].Id}");
+        try
+        {
+            using var unpacked = await UnpackedBackups.OpenAsync(plan, reader, scratch, cancellationToken);
+            using var space = scratch.Take(plan.Chain.Sum(backup => backup.PlainBytes));
+            return await Task.Run(() => Restore(unpacked, folder, compared, cancellationToken), cancellationToken);
+        }
+        catch (Exception e) when (e is BackupException { Failure: BackupFailure.Damaged } or BackendFormatException)
+        {
+            return e.Message;
+        }
+        catch (StorageException e)
+        {
+            throw new BackupException(
+                BackupFailure.Full,
+                $"the disk of --scratch-dir does not take a restored state: {e.Message}",
+                e
+            );
+        }
+        finally
+        {
+            if (Directory.Exists(folder))
+                Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    static string? Restore(
+        UnpackedBackups unpacked,
+        string folder,
+        Manifest? compared,
+        CancellationToken cancellationToken
+    )
+    {
+        using var data = DataDirectory.Open(folder, null);
+        var storage = data.OpenStorage(new(1, new(1)), new(), new());
+        using var engine = storage.Engine;
+        using var log = storage.Log;
+        var backend = unpacked.Backend;
+        StateRestore.Run(
+            bucket => ReadBackups(backend.Read(bucket), cancellationToken),
+            new(BumpRevision: 0, MarkCompacted: false) { FormerLeases = backend.FormerLeases },
+            engine
+        );
+        var view = StateMachine.Open(engine, new()).View;
+        if (view.Revision.Value != unpacked.Plan.Until)
+            return $"the restored state stands at revision {view.Revision}, not at {unpacked.Plan.Until}";
+        if (compared is null)
+            return null;
+        var hash = view.HashKv(new(compared.To)).Hash;
+        return hash == compared.KvHash
+            ? null
+            : $"the restored state has hash {hash} at revision {compared.To}, the member had {compared.KvHash}";
+    }
+
+    /// <summary>What cannot be read here is wrong with the backups. Whatever else the disk refuses is wrong with the
+    /// disk.</summary>
+    static IEnumerable<BackendPair> ReadBackups(IEnumerable<BackendPair> pairs, CancellationToken cancellationToken)
+    {
+        using var each = pairs.GetEnumerator();
+        while (HasNext(each))
+        {
+            // A large one takes minutes, in which the agent may be told to stop.
+            cancellationToken.ThrowIfCancellationRequested();
+            yield return each.Current;
+        }
+    }
+
+    static bool HasNext(IEnumerator<BackendPair> pairs)
+    {
+        try
+        {
+            return pairs.MoveNext();
+        }
+        catch (StorageException e)
+        {
+            throw new BackupException(BackupFailure.Damaged, e.Message, e);
+        }
+    }
+}

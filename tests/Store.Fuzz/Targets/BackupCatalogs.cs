@@ -1,0 +1,127 @@
+using Store.Agent;
+
+namespace Store.Fuzz;
+
+/// <summary>
+/// Records: the objects at a backup location, each as a name, a line feed and JSON, which gets a valid checksum. A
+/// manifest with an empty name is stored under its correct name.
+/// </summary>
+sealed class BackupCatalogs : Parser
+{
+    static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    public override IEnumerable<string> Words =>
+        ["null", "[]", "-1", "9223372036854775806", "2147483647", "9999", "/backups/", "/parts/", ".json"];
+
+    public override IEnumerable<byte[]> Seeds()
+    {
+        var (full, first, second) = (Sample(0, 10), Sample(10, 20), Sample(20, 30));
+        var packed = first with
+        {
+            Format = Manifest.WrappedFormat,
+            DataKeys = [new(full.ClusterId, full.ClusterId, [1])],
+            Packed = [new(first.Id, first.To, 0, 1, full.ClusterId)],
+        };
+        yield return Records.Join(Stored("", full), Stored("", first), Stored("", second));
+        yield return Records.Join(Stored(BackupName.Of(full), full), Stored("", packed));
+        yield return Utf8(BackupName.Of(first));
+    }
+
+    public override void Run(byte[] input)
+    {
+        using var location = new Location();
+        foreach (var record in Records.Split(input))
+        {
+            var words = Text(record).Split('\n', 2);
+            var content = words is [_, var json] ? SignedJson.Write(json, key: null) : null;
+            location.Objects[words[0].Length > 0 || content is null ? words[0] : NameOf(content)] = content;
+        }
+        var found = new BackupCatalog(location, key: null).ReadAsync("", default).GetAwaiter().GetResult();
+        _ = BackupCatalog.Orphans(location.ListAsync("", default).GetAwaiter().GetResult());
+        foreach (var cluster in found.Backups.GroupBy(backup => backup.Folder))
+            Plan([.. cluster]);
+    }
+
+    static void Plan(List<Manifest> backups)
+    {
+        RecoveryTarget[] targets =
+        [
+            new RecoveryTarget.Latest(),
+            new RecoveryTarget.Revision(15),
+            new RecoveryTarget.Time(Start.AddMinutes(15)),
+        ];
+        foreach (var target in targets)
+            _ = RecoveryPlan.Find(backups, target, out _)?.Moment;
+        _ = RecoveryPlan.Covering(backups, since: 12, until: 25);
+        _ = RecoveryWindow.Of(backups);
+        _ = Retention.Expired(backups, RetentionPolicy.Default);
+        _ = MergePolicy.Next(backups);
+        _ = backups.SelectMany(backup => backup.Contents.Select(backup.DataKey)).Count();
+    }
+
+    static string NameOf(byte[] manifest)
+    {
+        try
+        {
+            return BackupName.Of(ManifestSerializer.Read("manifest", manifest, key: null));
+        }
+        catch (BackupException)
+        {
+            return "";
+        }
+    }
+
+    static byte[] Stored(string name, Manifest manifest) =>
+        Utf8(
+            $"{name}\n{string.Concat(SignedJson.Read(ManifestSerializer.Write(manifest, key: null)).Json.Split(' ', '\n'))}"
+        );
+
+    static Manifest Sample(long from, long to) =>
+        new()
+        {
+            Format = Manifest.PlainFormat,
+            Id = BackupName.NewId(Start.AddMinutes(to), 1),
+            Kind = from == 0 ? BackupKind.Full : BackupKind.Delta,
+            ClusterId = BackupName.Number(1),
+            MemberId = BackupName.Number(2),
+            History = "history",
+            From = from,
+            To = to,
+            Compacted = -1,
+            AppliedIndex = (ulong)to,
+            Mark = 1,
+            Points = [new(to, Start.AddMinutes(to))],
+            PlainBytes = 100,
+            Parts = [new(100, 50, "00")],
+            Version = "1",
+        };
+
+    sealed class Location : IBackupTarget
+    {
+        /// <summary>Null for an object that is listed but missing.</summary>
+        public Dictionary<string, byte[]?> Objects { get; } = new(StringComparer.Ordinal);
+
+        string IBackupTarget.Location => "memory";
+
+        public Task<IReadOnlyList<Agent.StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken)
+        {
+            var listed = new ObjectListing("memory", root: "", asked: "");
+            foreach (var (name, content) in Objects)
+                listed.Add(name, content?.Length ?? 0, DateTimeOffset.UnixEpoch);
+            return Task.FromResult(listed.All);
+        }
+
+        public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
+            Task.FromResult(Objects.GetValueOrDefault(name));
+
+        public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public Task DeleteAsync(string name, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public void Dispose() { }
+    }
+}
