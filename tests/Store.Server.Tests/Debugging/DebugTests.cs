@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -6,7 +5,6 @@ using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
-using Store.Protocol.Profiles;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -85,13 +83,6 @@ public sealed class DebugTests
 
         Assert.Contains("log writer", await DebugAsync(store, "threads"), StringComparison.Ordinal);
         Assert.Contains("\"raft.status\"", await DebugAsync(store, "vars"), StringComparison.Ordinal);
-
-        var file = Path.Combine(store.Folder, "cpu.pprof");
-        await DebugAsync(store, "profile", "--seconds=1", "--output=" + file);
-        using var packed = new GZipStream(File.OpenRead(file), CompressionMode.Decompress);
-        var profile = Profile.Parser.ParseFrom(packed);
-        Assert.Equal("cpu", profile.StringTable[(int)profile.SampleType[0].Type]);
-        Assert.InRange(profile.DurationNanos, 1_000_000_000, 2_000_000_000);
     }
 
     [Fact]
@@ -108,15 +99,9 @@ public sealed class DebugTests
     }
 
     [Fact]
-    public async Task Profiles_are_served_to_clients_with_the_flag_alone()
+    public async Task Debug_pages_are_served_to_clients_with_the_flag_alone()
     {
-        string[] profiles =
-        [
-            "/debug/pprof/",
-            "/debug/pprof/goroutine?debug=1",
-            "/debug/pprof/profile?seconds=1",
-            "/debug/requests",
-        ];
+        string[] pages = ["/debug/pprof/", "/debug/pprof/goroutine?debug=1", "/debug/requests"];
         using var http = new HttpClient();
         foreach (var isOn in new[] { false, true })
         {
@@ -124,7 +109,7 @@ public sealed class DebugTests
                 Token,
                 $"--enable-pprof={(isOn ? "true" : "false")}"
             );
-            foreach (var path in profiles.Append("/debug/vars"))
+            foreach (var path in pages.Append("/debug/vars"))
             {
                 using var answer = await http.GetAsync(store.Url + path, Token);
                 var isServed = answer.StatusCode == HttpStatusCode.OK;

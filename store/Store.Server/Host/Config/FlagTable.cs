@@ -60,7 +60,7 @@ static class FlagTable
         Boolean(
             "enable-pprof",
             "false",
-            "Serve profiles, threads and running requests at /debug/ of the client URLs; `store debug` needs no flag."
+            "Serve threads and running requests at /debug/ of the client URLs; `store debug` needs no flag."
         ),
         Duration(
             "warning-apply-duration",

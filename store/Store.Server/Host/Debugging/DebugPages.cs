@@ -14,7 +14,6 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
 {
     const string Folder = "/debug/pprof/";
     const string Requests = "/debug/requests";
-    const int SecondsMax = 300;
 
     public const string Variables = "/debug/vars";
 
@@ -26,7 +25,6 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
         Folder,
         Folder + "cmdline",
         Folder + "goroutine",
-        Folder + "profile",
         Folder + "threads",
     ];
 
@@ -39,7 +37,6 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
             Folder + "cmdline" => AnswerAsync(http, PlainAnswer.Text, string.Join('\0', RedactedArguments.All)),
             // Go's name for it: scripts ask for it to see what everybody is doing.
             Folder + "threads" or Folder + "goroutine" => AnswerAsync(http, PlainAnswer.Text, ThreadList.Write()),
-            Folder + "profile" => ProfileAsync(http),
             _ => next(http),
         };
 
@@ -47,7 +44,6 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
         $"""
             {Requests}                         requests that are running now
             {Folder}threads                   threads, and what each waits for
-            {Folder}profile?seconds=10        where CPU time goes; open it with `go tool pprof`, or at speedscope.app
             {Folder}cmdline                   the command line
             {Variables}                             memory, consensus
 
@@ -76,27 +72,6 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
                     + $"  {request.From, -25} {request.Method} {request.Key}\n"
             );
         return text.ToString();
-    }
-
-    static async Task ProfileAsync(HttpContext http)
-    {
-        var seconds = 30;
-        if (
-            http.Request.Query["seconds"] is [{ Length: > 0 } text]
-            && (!int.TryParse(text, CultureInfo.InvariantCulture, out seconds) || seconds is < 1 or > SecondsMax)
-        )
-        {
-            await PlainAnswer.WriteAsync(
-                http,
-                StatusCodes.Status400BadRequest,
-                PlainAnswer.Text,
-                $"seconds must be a number from 1 to {SecondsMax}, not '{text}'\n"
-            );
-            return;
-        }
-        var profile = await ThreadProfile.TakeAsync(TimeSpan.FromSeconds(seconds), http.RequestAborted);
-        http.Response.Headers.ContentDisposition = "attachment; filename=\"profile\"";
-        await PlainAnswer.WriteAsync(http, StatusCodes.Status200OK, "application/octet-stream", profile);
     }
 
     static Task AnswerAsync(HttpContext http, string contentType, string body) =>

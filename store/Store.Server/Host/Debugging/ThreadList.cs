@@ -55,7 +55,7 @@ static class ThreadList
         return text.ToString();
     }
 
-    internal static IEnumerable<ThreadNow> Threads()
+    static IEnumerable<ThreadSample> Threads()
     {
         foreach (var folder in Directory.Exists(Folder) ? Directory.EnumerateDirectories(Folder) : [])
         {
@@ -75,7 +75,6 @@ static class ThreadList
                 _ => fields[0],
             };
             yield return new(
-                int.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture),
                 stat[(open + 1)..close],
                 ticks / ProcessMetrics.TicksPerSecond,
                 DeniedSeconds(Read(folder + "/schedstat")),
@@ -132,14 +131,7 @@ static class ThreadList
             return null;
         }
     }
-}
 
-/// <param name="DeniedSeconds">How long it wanted a processor and had none.</param>
-readonly record struct ThreadNow(
-    int Id,
-    string Name,
-    double CpuSeconds,
-    double DeniedSeconds,
-    string State,
-    string WaitsFor
-);
+    /// <param name="DeniedSeconds">Time spent runnable, waiting for a CPU.</param>
+    sealed record ThreadSample(string Name, double CpuSeconds, double DeniedSeconds, string State, string WaitsFor);
+}

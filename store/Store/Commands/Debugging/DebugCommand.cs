@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net.Sockets;
 using Store.Protocol;
 using Store.Server;
@@ -14,18 +13,15 @@ static class DebugCommand
         Usage:
           store debug requests          Requests that are running now, and what each waits for.
           store debug threads           Threads, and what each waits for.
-          store debug profile           Where CPU time goes: a file for `go tool pprof` or speedscope.app.
           store debug vars              Memory and consensus, as JSON.
 
         The member must run on this machine, and the user must be the member's.
 
         Flags:
           --data-dir DIR                The member's; ETCD_DATA_DIR, STORE_DATA_DIR or 'default.etcd' if not given.
-          --seconds 10                  How long a profile lasts.
-          --output 'store.pprof'        Where the profile goes.
         """;
 
-    static readonly string[] Flags = ["data-dir", "seconds", "output"];
+    static readonly string[] Flags = ["data-dir"];
 
     /// <summary>A busy member has most to tell, and takes longest.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -52,31 +48,16 @@ static class DebugCommand
 
     static async Task RunAsync(CommandArguments given, string dataDirectory)
     {
-        var seconds = given.Number("seconds") ?? 10;
         var path = given.File switch
         {
             "requests" => "/debug/requests",
             "threads" => "/debug/pprof/threads",
-            "profile" => string.Create(CultureInfo.InvariantCulture, $"/debug/pprof/profile?seconds={seconds}"),
             "vars" => "/debug/vars",
             var other => throw new ConfigurationException($"there is no '{other}'; see {Name} --help"),
         };
-        var isProfile = given.File == "profile";
-        var answer = await AskAsync(
-            dataDirectory,
-            path,
-            isProfile ? Patience + TimeSpan.FromSeconds(seconds) : Patience
-        );
-        if (!isProfile)
-        {
-            await using var output = Console.OpenStandardOutput();
-            await output.WriteAsync(answer);
-            return;
-        }
-        var file = given.TextOrNull("output") ?? "store.pprof";
-        await File.WriteAllBytesAsync(file, answer);
-        Console.Write(ProfileTable.Of(answer));
-        Console.WriteLine($"Wrote {file}. Open it with `go tool pprof -http=: {file}`, or at speedscope.app.");
+        var answer = await AskAsync(dataDirectory, path, Patience);
+        await using var output = Console.OpenStandardOutput();
+        await output.WriteAsync(answer);
     }
 
     static async Task<byte[]> AskAsync(string dataDirectory, string path, TimeSpan patience)
