@@ -80,7 +80,7 @@ public sealed record RaftStatus(
     /// It may have gone on since this status was taken, for these messages promise nothing: without a commit index and
     /// a round of reads they only keep others from an election, as late ones would.
     /// </summary>
-    public IReadOnlyList<Message> SignsOfLife() =>
+    public IReadOnlyList<Message> KeepAlives() =>
         Role switch
         {
             RaftRole.Leader =>

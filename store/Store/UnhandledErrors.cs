@@ -31,10 +31,10 @@ static class UnhandledErrors
             cause = inner;
         if (cause is System.Security.Cryptography.CryptographicException && !File.Exists("/dev/urandom"))
             cause = new IOException("this command needs /dev/urandom; in a chroot, run: mount --bind /dev ROOT/dev");
-        var code = NodeEnd.CodeOf(cause);
+        var code = NodeExit.CodeOf(cause);
         var end =
             code != ExitCode.Failure || cause is BootException or Storage.StorageException
-                ? new NodeEnd(code, cause.Message)
+                ? new NodeExit(code, cause.Message)
                 : new(ExitCode.InternalError, Describe(cause));
         var line = end.Message.ReplaceLineEndings(" ");
         var wantsTrace = Environment.GetEnvironmentVariable(StackTraceVariable) is { Length: > 0 };

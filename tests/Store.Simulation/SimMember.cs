@@ -168,7 +168,7 @@ sealed class SimMember(World world, NodeId id)
         }
         else if (showsLife)
         {
-            foreach (var message in Replica.Status.SignsOfLife())
+            foreach (var message in Replica.Status.KeepAlives())
                 world.Network.Send(message);
         }
         if (IsUp)

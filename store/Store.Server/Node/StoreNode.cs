@@ -28,11 +28,11 @@ public sealed class StoreNode : IAsyncDisposable
     readonly PeerServer server;
     readonly SnapshotOutbox snapshotOutbox;
     readonly SnapshotInbox snapshotInbox;
-    readonly ClusterLogLines news;
-    readonly AuthLogLines rights;
-    readonly RebuildUpkeep upkeep;
+    readonly ClusterChangeLogger news;
+    readonly AuthChangeLogger rights;
+    readonly RebuildMaintenance upkeep;
     readonly CancellationTokenSource stopping = new();
-    readonly TaskCompletionSource<NodeEnd> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    readonly TaskCompletionSource<NodeExit> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     PeerPort? port;
     Task background = Task.CompletedTask;
 
@@ -63,7 +63,7 @@ public sealed class StoreNode : IAsyncDisposable
         {
             Namespace = options.PeerNamespace,
             OutboxBytesMax = options.Memory.PeerOutbox,
-            Lies = new(time, logger) { TxnOperationsMax = options.TxnOperationsMax },
+            Validator = new(time, logger) { TxnOperationsMax = options.TxnOperationsMax },
         };
         var replicaOptions = NodeOptions.Replica(options, storage.Self);
         var replica = new Replica(replicaOptions, storage.Start, storage.State, new Random());
@@ -145,7 +145,7 @@ public sealed class StoreNode : IAsyncDisposable
 
     /// <summary>Completes only when the member cannot go on: it was removed, or something failed that must not be
     /// survived.</summary>
-    public Task<NodeEnd> Ended => ended.Task;
+    public Task<NodeExit> Ended => ended.Task;
 
     /// <summary>
     /// Starts from what is on disk, or as the flags say when there is nothing. Throws <see cref="BootException"/> or
@@ -236,7 +236,7 @@ public sealed class StoreNode : IAsyncDisposable
                 Task.Run(() => upkeep.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
             ),
             FailWithAsync(Task.Run(() => NewDiskMonitor().RunAsync(stopping.Token), CancellationToken.None)),
-            FailWithAsync(new ContentChecks(options.Integrity, Loop, time).RunAsync(stopping.Token))
+            FailWithAsync(new CorruptionChecker(options.Integrity, Loop, time).RunAsync(stopping.Token))
         );
     }
 
@@ -375,7 +375,7 @@ public sealed class StoreNode : IAsyncDisposable
     }
 
     /// <summary>No error, as in etcd: whoever starts again what fails is to let it rest.</summary>
-    static NodeEnd Removal =>
+    static NodeExit Removal =>
         new(
             ExitCode.Success,
             "the member has been permanently removed from the cluster; its data directory is of no further"
@@ -388,10 +388,10 @@ public sealed class StoreNode : IAsyncDisposable
         if (stopping.IsCancellationRequested)
             return;
         var isClear = exception is StorageException or InvariantException or BootException;
-        End(new(NodeEnd.CodeOf(exception), isClear ? exception.Message : exception.ToString()));
+        End(new(NodeExit.CodeOf(exception), isClear ? exception.Message : exception.ToString()));
     }
 
-    void End(NodeEnd end)
+    void End(NodeExit end)
     {
         if (ended.TrySetResult(end))
             Log.Fatal(logger, end.Message);

@@ -15,7 +15,7 @@ sealed class CommandRunner(
     AuthRunner auth,
     Quota quota,
     RevisionTimeWriter times,
-    AnswerRoom room
+    ResponseMemoryLimit room
 )
 {
     readonly KeyValueWriter keys = new(store, leases, room);

@@ -5,7 +5,7 @@ namespace Store.State;
 
 /// <summary>Put, DeleteRange and Txn on the writer's state, with the leases that keys hang
 /// on.</summary>
-sealed class KeyValueWriter(MvccStore store, LeaseTable leases, AnswerRoom room) : ITxnOperations
+sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLimit room) : ITxnOperations
 {
     public StoreError Check(in PutFields request)
     {
@@ -75,7 +75,7 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, AnswerRoom room)
     public StoreError Txn(TxnRequest request, out TxnResponse? response)
     {
         response = null;
-        if (CommandScales.IsTooLong(store.Reader, request))
+        if (CostEstimator.IsTooLong(store.Reader, request))
             return StoreError.TransactionTooLong;
         var plan = TxnPlan.Make(store.Reader, request);
         Invariant.Require(plan is not null);

@@ -22,7 +22,7 @@ public sealed class PinnedView : IDisposable
         ViewSources published,
         IEngineSnapshot snapshot,
         RangeReader reader,
-        StateNumbers applied
+        StateMetadata applied
     )
     {
         View = view;
@@ -87,8 +87,8 @@ public sealed class PinnedView : IDisposable
     {
         var snapshot = published.Engine.Snapshot();
         var applied = snapshot.Get(Table.Meta, MetaKeys.Applied) is { } row
-            ? StateNumbers.Decode(row)
-            : StateNumbers.New;
+            ? StateMetadata.Decode(row)
+            : StateMetadata.New;
         if (applied.Index == view.Applied.Value)
             return new(view, published, snapshot, reader, applied);
         snapshot.Dispose();

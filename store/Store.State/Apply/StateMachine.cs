@@ -53,7 +53,7 @@ public sealed partial class StateMachine
     readonly Quota quota;
     readonly RevisionTimeWriter times;
     readonly CommandRunner commands;
-    readonly HashTrail trail = new();
+    readonly HashHistory trail = new();
 
     StateMachine(IKeyValueEngine engine, StateOptions options)
     {
@@ -221,7 +221,7 @@ public sealed partial class StateMachine
         auth.Restore(engine);
         leases.Restore(engine);
         compactor.Restore();
-        var state = engine.Get(Table.Meta, MetaKeys.Applied) is { } row ? StateNumbers.Decode(row) : StateNumbers.New;
+        var state = engine.Get(Table.Meta, MetaKeys.Applied) is { } row ? StateMetadata.Decode(row) : StateMetadata.New;
         (Applied, AppliedTerm) = (new(state.Index), new(state.Term));
         batch.Hash = state.Hash;
         trail.Add(Applied, state.Hash);
@@ -231,7 +231,7 @@ public sealed partial class StateMachine
         Publish();
     }
 
-    StateNumbers State =>
+    StateMetadata State =>
         new(
             Applied.Value,
             AppliedTerm.Value,

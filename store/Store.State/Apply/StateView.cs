@@ -13,7 +13,7 @@ public sealed partial class StateView
     readonly ViewSources published;
     readonly RangeReader reader;
 
-    internal StateView(ViewSources published, IndexNode root, StateNumbers applied, ClusterView cluster, AuthView auth)
+    internal StateView(ViewSources published, IndexNode root, StateMetadata applied, ClusterView cluster, AuthView auth)
     {
         this.published = published;
         reader = new(root, applied.Revision, applied.Compacted, published.Rows);
@@ -46,7 +46,7 @@ public sealed partial class StateView
 
     public int LeaseCount { get; internal init; }
 
-    public CrowdedLeases Crowded { get; internal init; } = CrowdedLeases.None;
+    public LargeLeases Crowded { get; internal init; } = LargeLeases.None;
 
     /// <summary>Estimated memory of what cannot be evicted: the key index, leases, users and roles. It differs between
     /// members while they compact.</summary>
@@ -109,15 +109,15 @@ public sealed partial class StateView
 
     /// <summary>What the command will take in memory, if it is applied to this view.</summary>
     /// <param name="costMax">Counted no further than a little above it.</param>
-    public CommandWeight Weigh(Command command, long costMax) =>
+    public CommandCost Weigh(Command command, long costMax) =>
         Read((command, costMax), static (view, asked) =>
-            (true, new CommandScales(view.reader, asked.costMax).Weigh(asked.command))
+            (true, new CostEstimator(view.reader, asked.costMax).Weigh(asked.command))
         );
 
     /// <summary>The same of a transaction that need not become a command.</summary>
-    public CommandWeight Weigh(TxnRequest request, long costMax) =>
+    public CommandCost Weigh(TxnRequest request, long costMax) =>
         Read((request, costMax), static (view, asked) =>
-            (true, new CommandScales(view.reader, asked.costMax).Weigh(asked.request))
+            (true, new CostEstimator(view.reader, asked.costMax).Weigh(asked.request))
         );
 
     /// <summary>

@@ -57,7 +57,7 @@ static class TxnReader
     public static bool TryRead(RangeReader reader, TxnRequest request, long costMax, out TxnResult? result)
     {
         result = null;
-        if (CommandScales.IsTooLong(reader, request))
+        if (CostEstimator.IsTooLong(reader, request))
         {
             result = new(StoreError.TransactionTooLong, null);
             return true;
@@ -72,7 +72,7 @@ static class TxnReader
             result = new(error, null);
             return true;
         }
-        var room = new AnswerRoom(costMax);
+        var room = new ResponseMemoryLimit(costMax);
         room.Open(isAwaited: true);
         var operations = new Operations(reader, room);
         var response = TxnExecutor.Run(plan, request, operations);
@@ -81,7 +81,7 @@ static class TxnReader
         return !operations.Raced;
     }
 
-    sealed class Operations(RangeReader reader, AnswerRoom room) : ITxnOperations
+    sealed class Operations(RangeReader reader, ResponseMemoryLimit room) : ITxnOperations
     {
         public bool Raced { get; private set; }
 

@@ -60,7 +60,7 @@ public sealed record AuthView(
     );
 
     /// <summary>Merged when a user first asks; a change of users or roles begins with an empty one.</summary>
-    readonly ConcurrentDictionary<string, KeyRights> rights = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, KeyPermissions> rights = new(StringComparer.Ordinal);
 
     AuthView(AuthView other)
     {
@@ -114,10 +114,10 @@ public sealed record AuthView(
             || (then?.Permissions.All(each => now?.Permissions.Contains(each) == true) ?? true);
     }
 
-    internal KeyRights RightsOf(AuthUser user) =>
+    internal KeyPermissions RightsOf(AuthUser user) =>
         rights.GetOrAdd(user.Name, static (_, given) => given.View.Merge(given.User), (View: this, User: user));
 
-    KeyRights Merge(AuthUser user)
+    KeyPermissions Merge(AuthUser user)
     {
         var permissions = user
             .Roles.SelectMany(name => Roles.TryGetValue(name, out var role) ? role.Permissions : [])
@@ -131,4 +131,4 @@ public sealed record AuthView(
     }
 }
 
-sealed record KeyRights(KeyRanges Readable, KeyRanges Writable);
+sealed record KeyPermissions(KeyRanges Readable, KeyRanges Writable);

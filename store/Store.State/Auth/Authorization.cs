@@ -50,7 +50,7 @@ public static class Authorization
         return allowed ? StoreError.None : StoreError.PermissionDenied;
     }
 
-    static bool MayAccess(KeyRights rights, RequiredAccess required, Func<LeaseId, LeaseInfo?> findLease)
+    static bool MayAccess(KeyPermissions rights, RequiredAccess required, Func<LeaseId, LeaseInfo?> findLease)
     {
         foreach (var (writes, key, rangeEnd) in required.Keys)
             if (!Ranges(rights, writes).Cover(key.Span, rangeEnd.Span))
@@ -62,8 +62,8 @@ public static class Authorization
     }
 
     /// <summary>Who puts an old value back writes it, and has to have been able to read it.</summary>
-    internal static bool MayRestore(KeyRights rights, IEnumerable<byte[]> keys) =>
+    internal static bool MayRestore(KeyPermissions rights, IEnumerable<byte[]> keys) =>
         keys.All(key => rights.Readable.Cover(key, []) && rights.Writable.Cover(key, []));
 
-    static KeyRanges Ranges(KeyRights rights, bool writes) => writes ? rights.Writable : rights.Readable;
+    static KeyRanges Ranges(KeyPermissions rights, bool writes) => writes ? rights.Writable : rights.Readable;
 }

@@ -6,7 +6,7 @@ namespace Store.State;
 /// their meaning.</summary>
 public static class MetaKeys
 {
-    /// <summary>The row of <c>StateNumbers</c>: applied index and term, revisions, space, hash.</summary>
+    /// <summary>The row of <c>StateMetadata</c>: applied index and term, revisions, space, hash.</summary>
     public static readonly byte[] Applied = [1];
 
     /// <summary>How far compaction has physically deleted; the only row that members may have differently.</summary>

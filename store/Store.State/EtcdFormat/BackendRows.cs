@@ -34,7 +34,7 @@ public static class BackendRows
     /// <returns>The compacted revision or -1, and the row of incarnations if there is one.</returns>
     internal static (long Compacted, byte[]? Incarnations) Meta(IEnumerable<BackendPair> meta)
     {
-        var (compacted, incarnations) = (StateNumbers.New.Compacted, default(byte[]));
+        var (compacted, incarnations) = (StateMetadata.New.Compacted, default(byte[]));
         foreach (var pair in meta)
         {
             var key = pair.Key.Span;

@@ -56,7 +56,7 @@ public sealed class StateRestore
     readonly AppliedBatch batch = new();
     readonly Dictionary<byte[], Newest> keys = new(KeyBytes.Instance);
     long compacted;
-    long latest = StateNumbers.New.Revision;
+    long latest = StateMetadata.New.Revision;
     long rows;
     SpaceUsage space;
 
@@ -163,7 +163,7 @@ public sealed class StateRestore
             Table.Meta,
             MetaKeys.Applied,
             (
-                StateNumbers.New with
+                StateMetadata.New with
                 {
                     Revision = revision,
                     Compacted = compacted,

@@ -103,7 +103,7 @@ public sealed class RestorePlan
     {
         IsOutdated |= restore.PlannedRevision != 0 && key.After.Main.Value > restore.PlannedRevision;
         WritesObjects |= KubernetesKeys.IsOne(key.Entry.Key);
-        Bytes += AnswerCost.Of(then.Length);
+        Bytes += ResponseCost.Of(then.Length);
         if (kind != ChangeKind.Deleted)
         {
             var fields = Row.Fields(then.Span);

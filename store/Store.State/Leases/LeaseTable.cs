@@ -30,7 +30,7 @@ sealed class LeaseTable
     /// members.</summary>
     public long LiveBytes => (long)Count * Cost;
 
-    public CrowdedLeases Crowded { get; private set; } = CrowdedLeases.None;
+    public LargeLeases Crowded { get; private set; } = LargeLeases.None;
 
     /// <summary>In order of their ids.</summary>
     public IEnumerable<LeaseInfo> All => leases.Select(slot => slot.Lease!);
@@ -99,7 +99,7 @@ sealed class LeaseTable
         if (Find(id) is not { } lease)
             return;
         lease.Attach(key);
-        if (lease.KeyCount == CrowdedLeases.KeysMin)
+        if (lease.KeyCount == LargeLeases.KeysMin)
             Crowded = Crowded.With(lease);
     }
 

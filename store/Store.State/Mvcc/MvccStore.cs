@@ -32,9 +32,9 @@ sealed class MvccStore
     }
 
     /// <summary>The newest revision, without the changes of the open command.</summary>
-    public long Revision { get; private set; } = StateNumbers.New.Revision;
+    public long Revision { get; private set; } = StateMetadata.New.Revision;
 
-    public long Compacted { get; private set; } = StateNumbers.New.Compacted;
+    public long Compacted { get; private set; } = StateMetadata.New.Compacted;
 
     /// <summary>Those of which nothing was deleted yet.</summary>
     public IReadOnlyList<Compaction> Compactions { get; private set; } = [];
@@ -176,7 +176,7 @@ sealed class MvccStore
     /// <summary>Starts from what the engine holds: the saved index if it is of use, and the rows since then in the
     /// order in which they were written.</summary>
     /// <param name="deletedUpTo">See <see cref="Compactor.Reached"/>.</param>
-    public void Restore(in StateNumbers state, long deletedUpTo, LeaseTable leases)
+    public void Restore(in StateMetadata state, long deletedUpTo, LeaseTable leases)
     {
         (Revision, Compacted, Space) = (state.Revision, state.Compacted, state.Space);
         var from = Array.Empty<byte>();
@@ -228,7 +228,7 @@ sealed class MvccStore
         if (revision == Revision)
             return Space.SupersededBytes;
         // No change has revision 1: the first one is 2.
-        return revision < StateNumbers.New.Revision
+        return revision < StateMetadata.New.Revision
             ? 0
             : Row.SupersededBytes(rows.Load(new(new(revision + 1), 0))!.Value.Span);
     }

@@ -17,7 +17,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
 
     /// <summary>Null when a row was deleted under the reader: compaction has passed the revision since the root was
     /// made.</summary>
-    /// <param name="costMax">AnswerTooLarge when the rows would take more (<see cref="AnswerCost"/>).</param>
+    /// <param name="costMax">AnswerTooLarge when the rows would take more (<see cref="ResponseCost"/>).</param>
     public RangeResult? Range(RangeRequest request, long costMax = long.MaxValue)
     {
         var error = RequestValidation.CheckSort(request);
@@ -57,7 +57,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
                 found = new(selected.InOrder(), More: selected.Matched > limit, count);
             return selected.Error;
         }
-        if (Math.Min(limit, count) > costMax / AnswerCost.Row)
+        if (Math.Min(limit, count) > costMax / ResponseCost.Row)
             return StoreError.AnswerTooLarge;
         var rows = new PlainRows(revision, Math.Min(limit, count));
         IndexReader.Walk(Root, range, revision, descending: IsKeyDescending(request), ref rows);
@@ -91,7 +91,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
             return new(StoreError.None, new(Current), [], More: false, 1);
         if (Encoded(entry.Found(id), request.KeysOnly) is not { } keyValue)
             return null;
-        return AnswerCost.Of(keyValue.Length) > costMax
+        return ResponseCost.Of(keyValue.Length) > costMax
             ? Failed(StoreError.AnswerTooLarge)
             : new(StoreError.None, new(Current), [keyValue], More: false, 1);
     }
@@ -104,7 +104,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
         {
             if (Encoded(found.Rows[i], request.KeysOnly) is not { } keyValue)
                 return null;
-            if ((cost += AnswerCost.Of(keyValue.Length)) > costMax)
+            if ((cost += ResponseCost.Of(keyValue.Length)) > costMax)
                 return Failed(StoreError.AnswerTooLarge);
             keyValues[i] = keyValue;
         }

@@ -114,7 +114,7 @@ struct SelectedRows : IEntryVisitor
     )
     {
         /// <summary>The bytes that it takes while it is held.</summary>
-        public long Cost => AnswerCost.Found + Value.Length;
+        public long Cost => ResponseCost.Found + Value.Length;
     }
 
     sealed class RowOrder(SortTarget target, bool descending) : IComparer<Candidate>

@@ -8,18 +8,19 @@ namespace Store.State;
 /// and the log.
 /// </summary>
 /// <param name="Sequence">The checkpoint contains the writes up to this one. Null for the empty state.</param>
-sealed record SalvageCheckpoint(ISalvagedTables Tables, StateNumbers Numbers, ulong? Sequence)
+sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Numbers, ulong? Sequence)
 {
     public LogIndex Index => new(Numbers.Index);
 
-    public static SalvageCheckpoint Empty(ISalvagedTables tables) => new(tables, StateNumbers.New, null);
+    public static SalvageCheckpoint Empty(ISalvagedTables tables) => new(tables, StateMetadata.New, null);
 
     /// <summary>All intact records, for a state that has lost every version of its applied index.</summary>
-    public static SalvageCheckpoint Unnumbered(ISalvagedTables tables) => new(tables, StateNumbers.New, ulong.MaxValue);
+    public static SalvageCheckpoint Unnumbered(ISalvagedTables tables) =>
+        new(tables, StateMetadata.New, ulong.MaxValue);
 
     /// <summary>All intact rows up to a revision. Without numbers to check, they are treated as compacted.</summary>
     public static SalvageCheckpoint RowsUpTo(ISalvagedTables tables, long revision) =>
-        new(tables, StateNumbers.New with { Revision = revision, Compacted = revision }, ulong.MaxValue);
+        new(tables, StateMetadata.New with { Revision = revision, Compacted = revision }, ulong.MaxValue);
 
     /// <summary>Newest first.</summary>
     public static List<SalvageCheckpoint> AllOf(ISalvagedTables tables)
@@ -27,7 +28,7 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateNumbers Numbers, ul
         var all = tables
             .Scan(Table.Meta)
             .TakeWhile(record => record.Key.AsSpan().SequenceEqual(MetaKeys.Applied))
-            .Select(record => new SalvageCheckpoint(tables, StateNumbers.Decode(record.Value!), record.Sequence))
+            .Select(record => new SalvageCheckpoint(tables, StateMetadata.Decode(record.Value!), record.Sequence))
             .DistinctBy(checkpoint => checkpoint.Index)
             .OrderByDescending(checkpoint => checkpoint.Index)
             .ToList();

@@ -9,7 +9,7 @@ namespace Store.State;
 /// unknown is missing, a conditional or failing command may have had another outcome originally, so its keys become
 /// unverified. An unconditional write verifies its keys again, unless lost metadata may have rejected it originally.
 /// </summary>
-sealed class SalvageReplay(StateMachine state, RowSurvey survey)
+sealed class SalvageReplay(StateMachine state, LostRowScan survey)
 {
     internal static readonly Comparer<ByteString> KeyOrder = Comparer<ByteString>.Create(
         static (a, b) => a.Span.SequenceCompareTo(b.Span)

@@ -9,7 +9,7 @@ sealed class SalvagedRows(IKeyValueEngine engine)
 
     readonly EngineBatch batch = new();
 
-    public StateMachine Load(RowSurvey survey)
+    public StateMachine Load(LostRowScan survey)
     {
         var numbers = survey.Checkpoint.Numbers;
         foreach (var (key, value) in survey.Checkpoint.Meta())
@@ -41,7 +41,7 @@ sealed class SalvagedRows(IKeyValueEngine engine)
             Put(Table.Revisions, Row.EngineKey(id), row);
             last = id.Main;
         }
-        var numbers = StateNumbers.Decode(engine.Get(Table.Meta, MetaKeys.Applied)!);
+        var numbers = StateMetadata.Decode(engine.Get(Table.Meta, MetaKeys.Applied)!);
         return Open(CompactedTo(numbers with { Revision = last.Value, Space = default }, last));
     }
 
@@ -60,13 +60,13 @@ sealed class SalvagedRows(IKeyValueEngine engine)
     static bool RejectsWrites(ReadOnlySpan<byte> key, byte[] value) =>
         key.StartsWith(MetaKeys.Disks) || (key.StartsWith(MetaKeys.Alarms) && value.Length == 0);
 
-    static StateNumbers CompactedTo(StateNumbers numbers, Revision revision) =>
+    static StateMetadata CompactedTo(StateMetadata numbers, Revision revision) =>
         numbers with
         {
             Compacted = Math.Max(numbers.Compacted, revision.Value),
         };
 
-    StateMachine Open(StateNumbers numbers)
+    StateMachine Open(StateMetadata numbers)
     {
         Put(Table.Meta, MetaKeys.Applied, numbers.Encode(StateFormat.First));
         Write();

@@ -13,7 +13,7 @@ public sealed class StateSalvage
     readonly ISalvagedTables tables;
     readonly SalvagedLog log;
     readonly SalvageCheckpoint newest;
-    readonly RowSurvey survey;
+    readonly LostRowScan survey;
     readonly SalvagedRows rows;
     readonly SalvageReplay replay;
     readonly List<LostEntries> lostEntries = [];
@@ -75,16 +75,18 @@ public sealed class StateSalvage
     bool HasLostValue(ByteString key) =>
         View.Range(new() { Key = key }).KeyValues is [var found] && LostValue.Is(KeyValueCodec.Read(found.Span).Value);
 
-    RowSurvey Choose(List<SalvageCheckpoint> checkpoints)
+    LostRowScan Choose(List<SalvageCheckpoint> checkpoints)
     {
         if (checkpoints.Count == 0)
             return new(log.HasAll(LogIndex.Zero, new(1)) ? SalvageCheckpoint.Empty(tables) : newest);
         var usable = checkpoints
             .Append(SalvageCheckpoint.Empty(tables))
             .Where(each => log.HasAll(each.Index, newest.Index));
-        List<RowSurvey> damaged = [];
+        List<LostRowScan> damaged = [];
         // Without a list of files, the oldest checkpoint depends on the fewest files that could be missing unnoticed.
-        foreach (var candidate in (tables.HasFileList ? usable : usable.Reverse()).Select(each => new RowSurvey(each)))
+        foreach (
+            var candidate in (tables.HasFileList ? usable : usable.Reverse()).Select(each => new LostRowScan(each))
+        )
         {
             if (candidate.IsIntact)
                 return candidate;
@@ -141,7 +143,7 @@ public sealed class StateSalvage
     {
         var before = View;
         replay.State = rows.Append(NewerRows());
-        var all = new RowSurvey(SalvageCheckpoint.RowsUpTo(tables, View.Revision.Value));
+        var all = new LostRowScan(SalvageCheckpoint.RowsUpTo(tables, View.Revision.Value));
         lostRevisions.AddRange(all.Lost.Where(lost => lost.Last > before.Revision));
         replay.Unverified.UnionWith(all.Unverified.Concat(all.LostChanges.Keys).Concat(all.Resurrected));
         // A key without any row was deleted and compacted in the meantime, unless its rows are lost.

@@ -9,13 +9,13 @@ namespace Store.Storage;
 /// themselves, until it is disposed.</summary>
 public sealed class BoltLayout : IDisposable
 {
-    internal BoltLayout(ulong root, ulong pages, KeptPages? kept) => (Root, Pages, Kept) = (root, pages, kept);
+    internal BoltLayout(ulong root, ulong pages, PageBuffer? kept) => (Root, Pages, Kept) = (root, pages, kept);
 
     internal ulong Root { get; }
 
     internal ulong Pages { get; }
 
-    internal KeptPages? Kept { get; }
+    internal PageBuffer? Kept { get; }
 
     public long SizeBytes => (long)Pages * BoltPage.Bytes;
 
@@ -47,7 +47,7 @@ public static class BoltImage
         int keptBytesMax = KeptBytesMax
     )
     {
-        var (pages, kept) = (new Pages(), new KeptPages(keptBytesMax));
+        var (pages, kept) = (new Pages(), new PageBuffer(keptBytesMax));
         try
         {
             foreach (var page in pages.Make(buckets, cancellationToken))

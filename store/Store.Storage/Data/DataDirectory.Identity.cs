@@ -19,7 +19,7 @@ public sealed partial class DataDirectory
     public void Begin(DataOwner identity)
     {
         Invariant.Require(Identity is null);
-        CheckedText.Write(IdentityFile, IdentityLines(identity));
+        ChecksummedText.Write(IdentityFile, IdentityLines(identity));
         Identity = identity;
     }
 
@@ -41,7 +41,7 @@ public sealed partial class DataDirectory
                 return;
             next = saved with { WalDirectory = next.WalDirectory };
         }
-        CheckedText.Write(PeersFile.PathIn(Member), next.Lines());
+        ChecksummedText.Write(PeersFile.PathIn(Member), next.Lines());
         Peers = next;
     }
 
@@ -66,7 +66,7 @@ public sealed partial class DataDirectory
 
     internal static DataOwner? ReadIdentityFile(string member)
     {
-        if (CheckedText.Read(System.IO.Path.Combine(member, "identity")) is not { } lines)
+        if (ChecksummedText.Read(System.IO.Path.Combine(member, "identity")) is not { } lines)
             return null;
         lines.RequireFormat(Format);
         return new(lines.Number("cluster", hexadecimal: true), new(lines.Number("member", hexadecimal: true)));
@@ -83,14 +83,14 @@ public sealed partial class DataDirectory
     {
         if (Identity is not { } identity || UnlessCorrupt(() => ReadIdentityFile(Member)) is not null)
             return;
-        CheckedText.Write(IdentityFile, IdentityLines(identity));
+        ChecksummedText.Write(IdentityFile, IdentityLines(identity));
         notices.Add($"{IdentityFile}: the file was missing or corrupt, and has been restored from its copy");
     }
 
     string? RepairPeers(ScrubReader reader)
     {
         lock (peersGate)
-            return Peers is null ? null : CheckedText.Repair(PeersFile.PathIn(Member), Peers.Lines(), reader);
+            return Peers is null ? null : ChecksummedText.Repair(PeersFile.PathIn(Member), Peers.Lines(), reader);
     }
 
     static (string, string)[] IdentityLines(DataOwner identity) =>

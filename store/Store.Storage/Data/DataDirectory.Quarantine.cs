@@ -91,13 +91,13 @@ public sealed partial class DataDirectory
     public void DeleteQuarantine()
     {
         foreach (var directory in new[] { QuarantinedState, QuarantinedLog }.Where(Directory.Exists))
-            StateFolders.Remove(directory);
+            StateDirectories.Remove(directory);
     }
 
     /// <summary>Null when the state is missing or corrupt.</summary>
     StoredState? ReadState(Func<IKeyValueEngine, SnapshotMetadata> describe) =>
         UnlessCorrupt(() =>
-            StateFolders.Read(StateFolder) is { } state
+            StateDirectories.Read(StateFolder) is { } state
                 ? new StoredState(ReadPoint(state.Current, describe), state.Installed)
                 : null
         );

@@ -33,7 +33,7 @@ public sealed record OpenedStorage(
 ///       quarantine/         a corrupt log, until the member has been rebuilt
 ///     quarantine/           a corrupt state/, likewise
 ///     reserve/              see <see cref="DiskReserve"/>
-///     state/                the engine's folders, see <see cref="StateFolders"/>
+///     state/                the engine's folders, see <see cref="StateDirectories"/>
 /// </code>
 /// A start:
 /// <code>
@@ -63,7 +63,7 @@ public sealed partial class DataDirectory : IDisposable
 
     readonly SafeFileHandle heldLock;
     readonly List<string> notices = [];
-    StateFolders? folders;
+    StateDirectories? folders;
 
     DataDirectory(string path, string? walFolder, SafeFileHandle heldLock)
     {
@@ -247,7 +247,7 @@ public sealed partial class DataDirectory : IDisposable
                     ExitCode.DataCorrupt,
                     $"{IdentityFile}: the file is missing, although the member has run before"
                 );
-            folders = StateFolders.Open(StateFolder);
+            folders = StateDirectories.Open(StateFolder);
             if (folders.FindComplete(content.Start.Index, content.Start.Term) is { } received)
                 folders.Use(received, new(content.Start.Index, content.Start.Term));
             if (describe is not null && ReadPoint(folders.Current, describe) is var state)
@@ -308,7 +308,7 @@ public sealed partial class DataDirectory : IDisposable
     {
         string?[] problems =
         [
-            CheckedText.Repair(IdentityFile, IdentityLines(Identity!.Value), reader),
+            ChecksummedText.Repair(IdentityFile, IdentityLines(Identity!.Value), reader),
             RepairPeers(reader),
             folders!.RepairPointer(reader),
         ];

@@ -73,7 +73,7 @@ public sealed record InspectedDirectory(
         var (identity, identityError) = Try(() => DataDirectory.ReadIdentity(path, walFolder));
         walFolder ??= System.IO.Path.Combine(member, "wal");
         var (log, logError) = Try(() => ReadLog(walFolder), Tries);
-        var (folders, foldersError) = Try(() => StateFolders.Read(System.IO.Path.Combine(member, "state")));
+        var (folders, foldersError) = Try(() => StateDirectories.Read(System.IO.Path.Combine(member, "state")));
         (string? folder, InstalledSnapshot? installed) = (null, null);
         if (folders is not null)
             (folder, installed) = InUseAfterStart(folders, log);
@@ -93,7 +93,7 @@ public sealed record InspectedDirectory(
         Directory.Exists(folder) ? WalRecovery.Read(folder, default)?.Content : null;
 
     /// <summary>A snapshot that has come as a whole is put in use by the next start.</summary>
-    static (string Folder, InstalledSnapshot? Installed) InUseAfterStart(StateFolders folders, WalContent? log) =>
+    static (string Folder, InstalledSnapshot? Installed) InUseAfterStart(StateDirectories folders, WalContent? log) =>
         log is not null && folders.FindComplete(log.Start.Index, log.Start.Term) is { } received
             ? (received, new(log.Start.Index, log.Start.Term))
             : (folders.Current, folders.Installed);

@@ -36,10 +36,10 @@ public sealed record PeersFile(
     /// <summary>Null when the file is missing or corrupt. It only holds copies, and the member rewrites it.</summary>
     internal static PeersFile? TryRead(string memberDirectory)
     {
-        CheckedLines? lines;
+        ChecksummedLines? lines;
         try
         {
-            lines = CheckedText.Read(PathIn(memberDirectory));
+            lines = ChecksummedText.Read(PathIn(memberDirectory));
         }
         catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
         {
@@ -77,7 +77,7 @@ public sealed record PeersFile(
     static string LineOf(ClusterMember peer) =>
         $"{peer.Id} {(peer.IsLearner ? "learner" : "voter")} {string.Join(' ', peer.PeerUrls)}";
 
-    static ClusterMember ReadPeer(CheckedLines lines, string[] words) =>
+    static ClusterMember ReadPeer(ChecksummedLines lines, string[] words) =>
         new(
             new(lines.Parse(words[0], hexadecimal: true)),
             "",

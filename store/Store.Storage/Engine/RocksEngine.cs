@@ -228,10 +228,10 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     {
         using var use = database.Use();
         lock (saving)
-            SavedPieces.Write(folder, pieces);
+            ChunkFile.Write(folder, pieces);
     }
 
-    public IEnumerable<byte[]> Saved() => SavedPieces.Read(folder);
+    public IEnumerable<byte[]> Saved() => ChunkFile.Read(folder);
 
     /// <summary>Whether a flush or a compaction is running.</summary>
     public bool IsBusy
@@ -285,7 +285,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
             throw Failed(target, "a copy of the state cannot be made", e);
         }
         // Without it the copy is whole, too: its first start only takes longer.
-        _ = LibC.Link(Path.Combine(folder, SavedPieces.FileName), Path.Combine(target, SavedPieces.FileName));
+        _ = LibC.Link(Path.Combine(folder, ChunkFile.FileName), Path.Combine(target, ChunkFile.FileName));
     }
 
     StorageException Failed(string path, string what, RocksException e)

@@ -37,7 +37,7 @@ public static class SnapshotRestore
             if (walWasThere)
                 WalFiles.Clear(walDirectory!);
             else if (walDirectory is not null && Directory.Exists(walDirectory))
-                StateFolders.Remove(walDirectory);
+                StateDirectories.Remove(walDirectory);
             if (e is not BackendFormatException format)
                 throw;
             throw new StorageException($"the snapshot cannot be restored: {format.Message}", format);
@@ -81,7 +81,7 @@ public static class SnapshotRestore
         RestoreOptions options
     )
     {
-        using var draft = MemberDraft.Make(read, dataDirectory, walDirectory, identity, first, options);
+        using var draft = StagedDataDirectory.Make(read, dataDirectory, walDirectory, identity, first, options);
         draft.Finish();
         return draft.Restored;
     }
@@ -112,8 +112,8 @@ public static class SnapshotRestore
     {
         var member = Path.Combine(folder, "member");
         if (Directory.Exists(member))
-            StateFolders.Remove(member);
+            StateDirectories.Remove(member);
         if (!keepFolder && Directory.Exists(folder))
-            StateFolders.Remove(folder);
+            StateDirectories.Remove(folder);
     }
 }

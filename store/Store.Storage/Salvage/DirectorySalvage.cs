@@ -65,7 +65,14 @@ public sealed class DirectorySalvage : IDisposable
     public RestoredState WriteMember(DataOwner identity, PersistRequest first, RestoreOptions options)
     {
         using var pinned = State.View.Pin();
-        using var draft = MemberDraft.Make(name => State.Read(pinned, name), Output, null, identity, first, options);
+        using var draft = StagedDataDirectory.Make(
+            name => State.Read(pinned, name),
+            Output,
+            null,
+            identity,
+            first,
+            options
+        );
         draft.Finish();
         isFinished = true;
         return draft.Restored;
@@ -76,7 +83,7 @@ public sealed class DirectorySalvage : IDisposable
     {
         engine?.Dispose();
         if (Directory.Exists(scratch))
-            StateFolders.Remove(scratch);
+            StateDirectories.Remove(scratch);
         if (!isFinished)
             SnapshotRestore.Remove(Output, keepFolder: outputExisted);
     }
@@ -150,7 +157,7 @@ public sealed class DirectorySalvage : IDisposable
         var engines = Directory.Exists(state)
             ? Directory.GetDirectories(state, "engine-*").Order(StringComparer.Ordinal).ToList()
             : [];
-        var current = ReadSmallFile(Path.Combine(state, "current"), () => StateFolders.Read(state))?.Current;
+        var current = ReadSmallFile(Path.Combine(state, "current"), () => StateDirectories.Read(state))?.Current;
         var logStart = log.Entries is [var first, ..] ? first.Index - 1 : log.Last;
         return engines.FindLast(each =>
             each == current || (ReceivedAt(each) is { } index && (current is null || index <= logStart))

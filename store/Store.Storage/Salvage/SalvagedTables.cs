@@ -53,7 +53,7 @@ sealed class SalvagedTables : ISalvagedTables
 
     public bool HasFileList { get; }
 
-    public IEnumerable<byte[]> Saved() => SavedPieces.Read(directory);
+    public IEnumerable<byte[]> Saved() => ChunkFile.Read(directory);
 
     public IEnumerable<SalvagedRecord> Scan(Table table)
     {

@@ -23,7 +23,7 @@ public sealed class OutgoingSnapshot : IDisposable
         var manifest = written.Single(file => file.IsManifest).Name;
         Verify(manifest, () => VerifyFile(manifest, file => StateFileChecks.Manifest(file, file.Length)));
         Tables = written.Where(file => file.IsTable).ToDictionary(file => file.Name, StringComparer.Ordinal);
-        string[] index = HasIntactIndex() ? [SavedPieces.FileName] : [];
+        string[] index = HasIntactIndex() ? [ChunkFile.FileName] : [];
         var files = new List<CheckpointFile>();
         foreach (
             var name in Tables.Keys.Concat([manifest, StateFile.CurrentName, .. index]).Order(StringComparer.Ordinal)
@@ -65,7 +65,7 @@ public sealed class OutgoingSnapshot : IDisposable
     {
         try
         {
-            VerifyFile(SavedPieces.FileName, StateFileChecks.SavedIndex);
+            VerifyFile(ChunkFile.FileName, StateFileChecks.SavedIndex);
             return true;
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
@@ -80,7 +80,7 @@ public sealed class OutgoingSnapshot : IDisposable
         verify(file);
     }
 
-    public void Dispose() => StateFolders.Remove(Folder);
+    public void Dispose() => StateDirectories.Remove(Folder);
 }
 
 /// <summary>Two checkpoints have an equal one where both have a hard link to the same file.</summary>

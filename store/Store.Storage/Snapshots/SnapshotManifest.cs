@@ -24,13 +24,13 @@ sealed record SnapshotManifest(SnapshotMetadata Metadata, IReadOnlyList<Snapshot
     internal const ulong Format = 1;
     internal const string Name = "snapshot";
 
-    internal void Write(string folder) => CheckedText.Write(Path.Combine(folder, Name), Lines());
+    internal void Write(string folder) => ChecksummedText.Write(Path.Combine(folder, Name), Lines());
 
     /// <summary>Null when the folder has none.</summary>
     internal static SnapshotManifest? Read(string folder)
     {
         var path = Path.Combine(folder, Name);
-        if (CheckedText.Read(path) is not { } lines)
+        if (ChecksummedText.Read(path) is not { } lines)
             return null;
         lines.RequireFormat(Format);
         var parts = lines.All("part").Select(line => ReadPart(lines, line)).ToList();
@@ -65,20 +65,20 @@ sealed record SnapshotManifest(SnapshotMetadata Metadata, IReadOnlyList<Snapshot
             .. metadata.Config.Learners.Select(learner => ("learner", $"{learner}")),
         ];
 
-    internal static SnapshotMetadata ReadMetadata(CheckedLines lines) =>
+    internal static SnapshotMetadata ReadMetadata(ChecksummedLines lines) =>
         new(
             new(lines.Number("index")),
             new(lines.Number("term")),
             new([.. Nodes(lines, "voter")], [.. Nodes(lines, "learner")])
         );
 
-    static IEnumerable<NodeId> Nodes(CheckedLines lines, string role) =>
+    static IEnumerable<NodeId> Nodes(ChecksummedLines lines, string role) =>
         lines.All(role).Select(value => new NodeId(lines.Parse(value, hexadecimal: true)));
 
     IEnumerable<(string, string)> Lines() =>
         [.. MetadataLines(Metadata), .. Parts.Select(part => ("part", $"{part.Crc:x8} {part.SizeBytes} {part.Name}"))];
 
-    static SnapshotPart ReadPart(CheckedLines lines, string line)
+    static SnapshotPart ReadPart(ChecksummedLines lines, string line)
     {
         var words = line.Split(' ', 3);
         return new(

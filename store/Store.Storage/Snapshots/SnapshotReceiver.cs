@@ -69,7 +69,7 @@ sealed class SnapshotReceiver(string folder, Func<long>? freeBytes = null) : IDi
 
     void Begin(ReadOnlySpan<byte> content)
     {
-        var lines = CheckedText.Parse("the snapshot's header", Encoding.UTF8.GetString(content));
+        var lines = ChecksummedText.Parse("the snapshot's header", Encoding.UTF8.GetString(content));
         lines.RequireFormat(SnapshotManifest.Format);
         metadata = SnapshotManifest.ReadMetadata(lines);
         kept = received.ToDictionary(part => part.Name, StringComparer.Ordinal);
@@ -81,7 +81,7 @@ sealed class SnapshotReceiver(string folder, Func<long>? freeBytes = null) : IDi
             var words = line.Split(' ', 3);
             if (
                 words.Length != 3
-                || !CheckedLines.IsFileName(words[2])
+                || !ChecksummedLines.IsFileName(words[2])
                 || words[2] == SnapshotManifest.Name
                 || !names.Add(words[2])
             )
@@ -188,6 +188,6 @@ sealed class SnapshotReceiver(string folder, Func<long>? freeBytes = null) : IDi
     {
         file?.Dispose();
         if (!IsHandedOver && Directory.Exists(folder))
-            StateFolders.Remove(folder);
+            StateDirectories.Remove(folder);
     }
 }

@@ -23,7 +23,7 @@ public sealed class ReceivedSnapshot : IDisposable
     public void Dispose()
     {
         if (!IsInstalled && Directory.Exists(Folder))
-            StateFolders.Remove(Folder);
+            StateDirectories.Remove(Folder);
     }
 }
 
@@ -32,10 +32,10 @@ public sealed class SnapshotStore
 {
     internal static readonly RocksOptions ForALook = new() { MemtableBytes = 1 << 20, BlockCacheBytes = 1 << 20 };
 
-    readonly StateFolders folders;
+    readonly StateDirectories folders;
     readonly DiskReserve? reserve;
 
-    internal SnapshotStore(StateFolders folders, DiskReserve? reserve = null) =>
+    internal SnapshotStore(StateDirectories folders, DiskReserve? reserve = null) =>
         (this.folders, this.reserve) = (folders, reserve);
 
     /// <summary>
@@ -57,7 +57,7 @@ public sealed class SnapshotStore
         {
             if (e is StorageException { IsCorruption: true, InnerException: { } cause })
                 engine.Corruption.Report($"a snapshot of the state cannot be read: {cause.Message.TrimEnd()}");
-            StateFolders.Remove(folder);
+            StateDirectories.Remove(folder);
             throw;
         }
     }
@@ -127,8 +127,8 @@ public sealed class SnapshotStore
         }
         var manifest = Path.Combine(folder, written.Single(file => file.IsManifest).Name);
         var problem = reader.FindCorruption(manifest, file => StateFileChecks.Manifest(file, file.Length));
-        if (parts.ContainsKey(SavedPieces.FileName))
-            problem ??= reader.FindCorruption(Path.Combine(folder, SavedPieces.FileName), StateFileChecks.SavedIndex);
+        if (parts.ContainsKey(ChunkFile.FileName))
+            problem ??= reader.FindCorruption(Path.Combine(folder, ChunkFile.FileName), StateFileChecks.SavedIndex);
         if (problem is not null)
             throw new InvalidDataException(problem);
     }

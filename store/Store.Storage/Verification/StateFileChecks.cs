@@ -47,10 +47,10 @@ static class StateFileChecks
         }
     }
 
-    /// <summary>The file of <see cref="SavedPieces"/>.</summary>
+    /// <summary>The file of <see cref="ChunkFile"/>.</summary>
     internal static void SavedIndex(Stream content)
     {
-        Span<byte> header = stackalloc byte[SavedPieces.HeaderBytes];
+        Span<byte> header = stackalloc byte[ChunkFile.HeaderBytes];
         for (var (offset, size, crc) = (0L, content.Length, 0U); offset < size; offset = content.Position)
         {
             content.ReadExactly(header);

@@ -55,7 +55,7 @@ public sealed class StateScrub(RocksEngine engine, ScrubReader reader, Action<st
 
     void RepairIndex()
     {
-        var path = PathOf(SavedPieces.FileName);
+        var path = PathOf(ChunkFile.FileName);
         if (!File.Exists(path) || reader.FindCorruption(path, StateFileChecks.SavedIndex) is not { } problem)
             return;
         Disk.Try(path, "cannot be deleted", () => File.Delete(path));

@@ -25,7 +25,7 @@ sealed class PeerChannels : Parser
         byte[] number = [1, .. new byte[7]];
         foreach (var type in Enum.GetValues<FrameType>().Where(type => type >= FrameType.Ping))
             yield return Records.Join([(byte)PeerChannel.Messages], [(byte)type, .. number, 2]);
-        foreach (var question in Enum.GetValues<PeerQuestion>())
+        foreach (var question in Enum.GetValues<PeerRpcMethod>())
             yield return Records.Join(
                 [(byte)PeerChannel.Requests],
                 [(byte)FrameType.Request, .. number, (byte)question, .. number]
@@ -63,5 +63,7 @@ sealed class PeerChannels : Parser
 
     static bool IsHarmless(byte[] frame) =>
         frame is [>= (byte)FrameType.Ping, ..]
-        && !(frame[0] == (byte)FrameType.Request && frame.ElementAtOrDefault(9) == (byte)PeerQuestion.ChangeMembership);
+        && !(
+            frame[0] == (byte)FrameType.Request && frame.ElementAtOrDefault(9) == (byte)PeerRpcMethod.ChangeMembership
+        );
 }

@@ -10,7 +10,7 @@ namespace Store.Fuzz;
 /// <summary>Records: frames as type and payload, which get valid checksums. The input is also read unframed.</summary>
 sealed class PeerMessages : Parser
 {
-    readonly PeerLies validator = new(TimeProvider.System, NullLogger.Instance);
+    readonly PeerMessageValidator validator = new(TimeProvider.System, NullLogger.Instance);
 
     public override IEnumerable<byte[]> Seeds()
     {

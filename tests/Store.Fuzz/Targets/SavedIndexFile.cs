@@ -12,9 +12,9 @@ sealed class SavedIndexFile : Parser
     public override IEnumerable<byte[]> Seeds()
     {
         var directory = Directory.CreateDirectory(Scratch.PathOf("saved")).FullName;
-        SavedPieces.Write(directory, SampleState.Create(new MemoryEngine()).View.Index());
-        var file = File.ReadAllBytes(Path.Combine(directory, SavedPieces.FileName));
-        var firstPiece = file[..(SavedPieces.HeaderBytes + BitConverter.ToInt32(file))];
+        ChunkFile.Write(directory, SampleState.Create(new MemoryEngine()).View.Index());
+        var file = File.ReadAllBytes(Path.Combine(directory, ChunkFile.FileName));
+        var firstPiece = file[..(ChunkFile.HeaderBytes + BitConverter.ToInt32(file))];
         return [file, [.. firstPiece, .. file]];
     }
 
@@ -22,8 +22,8 @@ sealed class SavedIndexFile : Parser
     {
         var engine = new MemoryEngine(forgets: false);
         var expected = SampleState.Create(engine).View.HashKv(default);
-        _ = Scratch.Write($"saved/{SavedPieces.FileName}", input);
-        engine.Save(SavedPieces.Read(Scratch.PathOf("saved")).Select(piece => (ReadOnlyMemory<byte>)piece));
+        _ = Scratch.Write($"saved/{ChunkFile.FileName}", input);
+        engine.Save(ChunkFile.Read(Scratch.PathOf("saved")).Select(piece => (ReadOnlyMemory<byte>)piece));
         Require(SampleState.Open(engine).View.HashKv(default) == expected, "a corrupt index is not used");
         try
         {

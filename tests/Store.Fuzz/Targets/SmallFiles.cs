@@ -23,7 +23,7 @@ sealed class SmallFiles : Parser
             : Utf8($"{text}crc32c {Crc32C.Compute(Utf8(text)):x8}\n");
         var member = Scratch.PathOf("files/member");
         Read("identity", content, () => DataDirectory.ReadIdentity(Scratch.PathOf("files")));
-        Read("current", content, () => Path.GetFullPath(StateFolders.Read(member)!.Current));
+        Read("current", content, () => Path.GetFullPath(StateDirectories.Read(member)!.Current));
         Read(SnapshotManifest.Name, content, () => SnapshotManifest.IsComplete(member, new(5), new(3)));
         Read("peers", content, () => PeersFile.TryRead(member));
     }

@@ -34,7 +34,7 @@ public sealed class ClaimedAddressTests
                 channel,
                 Cancellation
             );
-            Assert.Equal(PeerRefusal.Welcome, answer.Refusal);
+            Assert.Equal(HandshakeResult.Welcome, answer.Refusal);
             await stream!.DisposeAsync();
         }
 
@@ -69,7 +69,7 @@ public sealed class ClaimedAddressTests
             var wire = caller.GetStream();
             using var request = new StreamReader(wire);
             while (await request.ReadLineAsync(Cancellation) is { Length: > 0 }) { }
-            var headers = new PeerAnswer(PeerRefusal.RemovedMember, self.ClusterId, stranger, 0)
+            var headers = new HandshakeResponse(HandshakeResult.RemovedMember, self.ClusterId, stranger, 0)
                 .Headers("")
                 .Select(header => $"{header.Name}: {header.Value}\r\n");
             var response = $"HTTP/1.1 412 Precondition Failed\r\nContent-Length: 0\r\n{string.Concat(headers)}\r\n";
@@ -92,7 +92,7 @@ public sealed class ClaimedAddressTests
             Cancellation
         );
         Assert.Null(stream);
-        Assert.Equal(PeerRefusal.UnknownMember, answer.Refusal);
+        Assert.Equal(HandshakeResult.UnknownMember, answer.Refusal);
     }
 
     /// <summary>As after a move that it has not heard of. It is what the callers' claims were believed for.</summary>

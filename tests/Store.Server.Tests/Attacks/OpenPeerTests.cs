@@ -26,7 +26,7 @@ public sealed class OpenPeerTests
         var attacker = new PeerDialer(self.ClusterId, new(4711), [], new(null, from: null, NullLogger.Instance));
         var (stream, answer) = await attacker.DialAsync(cluster.Url(0), self.MemberId, PeerChannel.Messages, Token);
         Assert.Null(stream);
-        Assert.Equal(PeerRefusal.UnknownMember, answer.Refusal);
+        Assert.Equal(HandshakeResult.UnknownMember, answer.Refusal);
     }
 
     /// <summary>Each of these ended the member, or all members for ever.</summary>
@@ -79,7 +79,7 @@ public sealed class OpenPeerTests
         await using var cluster = await NodeCluster.StartAsync(1);
         var (asked, answered) = (new Pipe(), new Pipe());
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        var serving = new PeerQuestions(cluster[0].Loop).ServeAsync(asked.Reader, answered.Writer, ended.Token);
+        var serving = new PeerRpcHandler(cluster[0].Loop).ServeAsync(asked.Reader, answered.Writer, ended.Token);
         var pings = new FrameBuffer();
         for (var i = 0; i < 1_000; i++)
         {

@@ -116,9 +116,9 @@ public sealed class RequestStepTests
     public void Late_timers_tell_that_the_member_had_no_processor()
     {
         var time = new FakeTimeProvider();
-        using var standstill = new Standstill(time, TimeSpan.FromMilliseconds(100));
+        using var standstill = new PauseDetector(time, TimeSpan.FromMilliseconds(100));
         time.Advance(TimeSpan.FromMilliseconds(100));
-        Assert.Equal(Gap.None, standstill.Last);
+        Assert.Equal(TimeInterval.None, standstill.Last);
         // As after SIGCONT: the clock has gone on, and the timer has not fired.
         time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(1_400);
         var gap = standstill.Last;
@@ -134,14 +134,14 @@ public sealed class RequestStepTests
     {
         var request = Proposed();
         request.Enter(RequestSteps.Sending, At(3_000));
-        request.Leaderless = new(At(-9_000), Gap.Lasts);
+        request.Leaderless = new(At(-9_000), TimeInterval.Lasts);
         Assert.Equal(["waiting for an election 3s"], Steps(request, At(3_000)));
     }
 
     [Fact]
     public void A_running_put_tells_how_far_it_has_come()
     {
-        var clock = new StepClock(TimeProvider.System);
+        var clock = new LogTimings(TimeProvider.System);
         var request = Proposed();
         Assert.Equal(RequestSteps.Election, RequestSteps.Now(request, clock));
         clock.LeaderChanged(hasLeader: true);

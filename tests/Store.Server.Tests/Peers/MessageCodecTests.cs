@@ -104,7 +104,7 @@ public sealed class MessageCodecTests
     [Fact]
     public void Who_has_left_a_frame_unfinished_for_the_longest_gives_way()
     {
-        var all = new UnfinishedFrames(100);
+        var all = new PartialFrameLimiter(100);
         using var first = all.Of(new Pipe().Reader);
         using var second = all.Of(new Pipe().Reader);
         first.Hold(50, isNext: true);

@@ -266,7 +266,7 @@ public sealed class StoreNodeTests
         );
         Assert.Null(stream);
         Assert.Equal(
-            (PeerRefusal.ClusterIdMismatch, cluster[0].Identity.ClusterId),
+            (HandshakeResult.ClusterIdMismatch, cluster[0].Identity.ClusterId),
             (answer.Refusal, answer.ClusterId)
         );
     }

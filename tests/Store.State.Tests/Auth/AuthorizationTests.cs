@@ -240,7 +240,7 @@ public class AuthorizationTests
     {
         var auth = AuthMachine.Guarded().View.Auth;
         var lease = new LeaseInfo(new(7), grantedSeconds: 60, remainingSeconds: 0);
-        for (var i = 0; i < CrowdedLeases.KeysMin; i++)
+        for (var i = 0; i < LargeLeases.KeysMin; i++)
             lease.Attach(Machine.Text($"b{i}").ToByteArray());
         var start = Stopwatch.GetTimestamp();
         for (var i = 0; i < 10_000; i++)

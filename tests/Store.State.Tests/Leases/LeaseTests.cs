@@ -120,7 +120,7 @@ public sealed class LeaseTests
         var machine = new Machine();
         machine.Grant(7);
         machine.Grant(8);
-        for (var first = 0; first < CrowdedLeases.KeysMin; first += 10_000)
+        for (var first = 0; first < LargeLeases.KeysMin; first += 10_000)
         {
             var puts = Enumerable
                 .Range(first, 10_000)

@@ -76,7 +76,7 @@ public sealed class LongApplyTests
         trio.Cut(leader);
         for (var tick = 0; tick < 100; tick++)
         {
-            foreach (var message in leader.Status.SignsOfLife())
+            foreach (var message in leader.Status.KeepAlives())
                 trio[message.To].Receive(message);
             foreach (var other in others)
                 other.Tick();
@@ -95,7 +95,7 @@ public sealed class LongApplyTests
             trio.Cut(other);
         for (var tick = 0; tick < 100; tick++)
         {
-            foreach (var message in others.SelectMany(other => other.Status.SignsOfLife()))
+            foreach (var message in others.SelectMany(other => other.Status.KeepAlives()))
                 leader.Receive(message);
             leader.Tick();
             trio.Settle();

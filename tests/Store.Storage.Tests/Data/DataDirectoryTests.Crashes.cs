@@ -56,7 +56,7 @@ public sealed partial class DataDirectoryTests
         var old = Directory.GetDirectories(Path.GetDirectoryName(received.Folder)!).Single(d => d != received.Folder);
         foreach (var file in Directory.GetFiles(old).OrderBy(file => Path.GetFileName(file) == SnapshotManifest.Name))
             Disk.Try(file, "cannot be deleted", () => File.Delete(file));
-        StateFolders.Remove(old);
+        StateDirectories.Remove(old);
         if (!logFirst)
             member.Storage.Log.Persist([restart]);
     }

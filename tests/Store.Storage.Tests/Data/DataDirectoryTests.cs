@@ -200,7 +200,7 @@ public sealed partial class DataDirectoryTests : IDisposable
     public void A_newer_format_is_refused_by_name()
     {
         Start().Dispose();
-        CheckedText.Write(folder["m/member/identity"], ("format", "2"), ("cluster", "c1"), ("member", "a1"));
+        ChecksummedText.Write(folder["m/member/identity"], ("format", "2"), ("cluster", "c1"), ("member", "a1"));
         Assert.Contains("format 2, this program knows only 1", Refusal(() => Start()), StringComparison.Ordinal);
     }
 

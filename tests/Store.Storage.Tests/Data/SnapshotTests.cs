@@ -8,15 +8,15 @@ namespace Store.Storage.Tests;
 public sealed class SnapshotTests : IDisposable
 {
     readonly TemporaryFolder folder = new();
-    readonly StateFolders senders;
-    readonly StateFolders receivers;
+    readonly StateDirectories senders;
+    readonly StateDirectories receivers;
     readonly RocksEngine engine;
     readonly OutgoingSnapshot outgoing;
 
     public SnapshotTests()
     {
-        senders = StateFolders.Open(folder["sender"]);
-        receivers = StateFolders.Open(folder["receiver"]);
+        senders = StateDirectories.Open(folder["sender"]);
+        receivers = StateDirectories.Open(folder["receiver"]);
         engine = RocksEngine.Open(senders.Current, new());
         Write(0, 300);
         outgoing = Checkpoint(7);

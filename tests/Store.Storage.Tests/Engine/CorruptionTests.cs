@@ -12,13 +12,13 @@ public sealed class CorruptionTests : IDisposable
     static readonly SnapshotMetadata Point = new(new(7), new(2), MembershipConfig.Of(new NodeId(1)));
 
     readonly TemporaryFolder folder = new();
-    readonly StateFolders folders;
+    readonly StateDirectories folders;
     readonly List<string> repaired = [];
     RocksEngine engine;
 
     public CorruptionTests()
     {
-        folders = StateFolders.Open(folder["state"]);
+        folders = StateDirectories.Open(folder["state"]);
         engine = RocksEngine.Open(folders.Current, new());
         WriteAndFlush(300);
         engine.Save([new byte[1000]]);
@@ -184,7 +184,7 @@ public sealed class CorruptionTests : IDisposable
     }
 
     Task<ReceivedSnapshot> ReceiveAsync(List<byte[]> pieces) =>
-        new SnapshotStore(StateFolders.Open(folder["receiver"])).ReceiveAsync(
+        new SnapshotStore(StateDirectories.Open(folder["receiver"])).ReceiveAsync(
             pieces.Select(piece => (ReadOnlyMemory<byte>)piece).ToAsyncEnumerable(),
             TestContext.Current.CancellationToken
         );

@@ -70,7 +70,7 @@ public sealed partial class WalFaultTests : IDisposable
             Assert.Skip("mounting a file system needs root");
         var piece = new byte[100_000];
         var pieces = Enumerable.Repeat((ReadOnlyMemory<byte>)piece, 30);
-        var refusal = Assert.Throws<StorageException>(() => SavedPieces.Write(disk, pieces));
+        var refusal = Assert.Throws<StorageException>(() => ChunkFile.Write(disk, pieces));
         Assert.Contains("more than a quarter", refusal.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(disk));
     }

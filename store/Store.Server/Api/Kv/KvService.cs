@@ -167,12 +167,12 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         if (loop.View.Crowded.KeysOf(request) >= deletedKeysMax)
             return new(StoreError.LeaseTooLarge);
         var weight = loop.View.Weigh(request, memory.Budget);
-        if (weight.Looks > CommandWeight.LooksMax)
+        if (weight.Looks > CommandCost.LooksMax)
             return new(StoreError.TransactionTooLong);
         return IsLight(weight) ? AnswerTxnAsync(request, caller) : AnswerHeavyTxnAsync(weight, request, caller);
     }
 
-    ValueTask<Answer> AnswerHeavyTxnAsync(CommandWeight weight, TxnRequest request, Caller caller) =>
+    ValueTask<Answer> AnswerHeavyTxnAsync(CommandCost weight, TxnRequest request, Caller caller) =>
         AnswerHeavyAsync(weight, caller, () => AnswerTxnAsync(request, caller));
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -221,7 +221,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
     }
 
     /// <summary>What needs little memory and time to be applied and answered need not ask for it.</summary>
-    bool IsLight(CommandWeight weight) =>
+    bool IsLight(CommandCost weight) =>
         weight.AnswerCost <= Math.Min(SmallAnswerBytes, memory.Budget / 256)
         && weight.Deletions <= deletedKeysMax
         && weight.Looks <= LooksAlwaysLight;
@@ -240,7 +240,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
     }
 
     ValueTask<Answer> ProposeHeavyAsync<TResponse>(
-        CommandWeight weight,
+        CommandCost weight,
         Command command,
         Caller caller,
         Func<TResponse, ResponseHeader> headerOf
@@ -252,7 +252,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
     /// Refuses what this member could not hold. In the log it would be too late: every member has to apply what stands
     /// there, again at each start. What is let in holds the memory of its answer until that is on its way.
     /// </summary>
-    async ValueTask<Answer> AnswerHeavyAsync(CommandWeight weight, Caller caller, Func<ValueTask<Answer>> answerAsync)
+    async ValueTask<Answer> AnswerHeavyAsync(CommandCost weight, Caller caller, Func<ValueTask<Answer>> answerAsync)
     {
         if (weight.AnswerCost > memory.Budget)
             return StoreError.AnswerTooLarge;
@@ -260,7 +260,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
             return StoreError.TooManyDeletions;
         // Everybody's writes wait while keys are looked at. Who asks for as many looks as there may be has one such
         // transaction under way at a time.
-        var looksCost = memory.Budget * weight.Looks / CommandWeight.LooksMax;
+        var looksCost = memory.Budget * weight.Looks / CommandCost.LooksMax;
         return await caller.WithMemoryAsync(memory, Math.Max(weight.AnswerCost, looksCost), answerAsync);
     }
 

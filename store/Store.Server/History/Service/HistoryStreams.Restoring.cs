@@ -143,7 +143,7 @@ public sealed partial class HistoryStreams
     }
 
     /// <summary>What this member could not hold is refused before it enters the log, as of any command
-    /// (<see cref="CommandWeight"/>). When it is applied it can only have become less: a key that has changed since
+    /// (<see cref="CommandCost"/>). When it is applied it can only have become less: a key that has changed since
     /// ends it.</summary>
     async Task CarryOutAsync(
         RestorePlan plan,

@@ -218,7 +218,7 @@ static class FlagTable
             "Ours: authentication may be on though peers show no certificates; for peer ports that nobody else reaches."
         ),
         Text(
-            MovedPeers.Flag,
+            PeerUrlRewriter.Flag,
             "",
             "Ours: Kubernetes namespace of all members, for data that were brought there from another one."
         ),

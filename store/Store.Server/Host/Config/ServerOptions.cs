@@ -38,7 +38,7 @@ public sealed record ServerOptions
     /// <summary>See <see cref="UnprotectedPeers"/>.</summary>
     public bool AllowsOpenPeers { get; init; }
 
-    /// <inheritdoc cref="MovedPeers"/>
+    /// <inheritdoc cref="PeerUrlRewriter"/>
     public string PeerNamespace { get; init; } = "";
 
     /// <summary>What is advertised where the flags say localhost; null: nowhere.</summary>
@@ -106,7 +106,7 @@ public sealed record ServerOptions
     public int BcryptCost { get; init; } = 10;
     public bool UnsafeNoSync { get; init; }
 
-    /// <summary>All other members are removed at the start; see <see cref="ForcedCluster"/>.</summary>
+    /// <summary>All other members are removed at the start; see <see cref="ForcedNewCluster"/>.</summary>
     public bool ForceNewCluster { get; init; }
     public LogOptions Log { get; init; } = new();
 

@@ -73,7 +73,7 @@ static class ServerOptionsReader
                 ? new(flags.Text(AuthRequirement.PasswordFlag))
                 : null,
             AllowsOpenPeers = flags.Boolean(UnprotectedPeers.Flag),
-            PeerNamespace = flags.Text(MovedPeers.Flag),
+            PeerNamespace = flags.Text(PeerUrlRewriter.Flag),
             PeerLocalAddress = NetworkFlags.LocalAddress(flags, advertised),
             ReusesPorts = flags.Boolean("socket-reuse-port"),
             InitialCluster = cluster,

@@ -39,13 +39,13 @@ public static class StoreProcess
                         or UnauthorizedAccessException
             )
         {
-            return await ExitAsync(new(NodeEnd.CodeOf(exception), exception.Message));
+            return await ExitAsync(new(NodeExit.CodeOf(exception), exception.Message));
         }
     }
 
     /// <summary>Reports why the process exits.</summary>
     /// <returns>The exit code.</returns>
-    public static async Task<int> ExitAsync(NodeEnd end)
+    public static async Task<int> ExitAsync(NodeExit end)
     {
         // Kubernetes copies this file into the pod's status, where the operator shows it to users.
         const string terminationLog = "/dev/termination-log";
@@ -142,7 +142,7 @@ public static class StoreProcess
     }
 
     /// <summary>Null when told to stop, else why the member cannot go on.</summary>
-    static async Task<NodeEnd?> ServeAsync(
+    static async Task<NodeExit?> ServeAsync(
         ServerOptions options,
         ClientPorts ports,
         StoreNode node,

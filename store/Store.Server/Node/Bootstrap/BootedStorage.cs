@@ -75,8 +75,8 @@ sealed record BootedStorage(
             var (clusterId, self, members) =
                 data.Identity is { } owner ? (owner.ClusterId, owner.Member, [])
                 : options.InitialClusterState == InitialClusterState.New
-                    ? await JoinedCluster.BeginAsync(options, tls, time, cancellationToken)
-                : await JoinedCluster.AskAsync(options, tls, time, cancellationToken);
+                    ? await ClusterJoin.BeginAsync(options, tls, time, cancellationToken)
+                : await ClusterJoin.AskAsync(options, tls, time, cancellationToken);
             var rebuild = new StartupRebuild(options, tls, time, logger);
             BootedStorage? booted = null;
             while (booted is null)
@@ -221,10 +221,10 @@ sealed record BootedStorage(
             if (boot.Repair is { } repair)
                 storage.Log.Persist([repair]);
             var start = boot.Start with { Config = state.Config };
-            if (options.ForceNewCluster && ForcedCluster.Entries(start, self) is { } forced)
+            if (options.ForceNewCluster && ForcedNewCluster.Entries(start, self) is { } forced)
             {
                 storage.Log.Persist([forced]);
-                start = ForcedCluster.Append(start, forced);
+                start = ForcedNewCluster.Append(start, forced);
                 Server.Log.ClusterForced(logger, self.ToString(), forced.Entries.Count);
             }
             return new(clusterId, self, data, storage.Log, storage.Engine, state, start, members);

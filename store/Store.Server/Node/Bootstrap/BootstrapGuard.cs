@@ -86,7 +86,7 @@ sealed class BootstrapGuard(
     {
         if (
             network.UrlOf(peer, attempt) is not { } url
-            || await JoinedCluster.TryAskAsync(tls, url, stopping) is not { } answer
+            || await ClusterJoin.TryAskAsync(tls, url, stopping) is not { } answer
             || answer.ClusterId != network.ClusterId
         )
             return false;
@@ -95,7 +95,7 @@ sealed class BootstrapGuard(
             return false;
         // This member tells the others its addresses as soon as there is a leader.
         if (!await loop.AskAsync(replica => replica.LeaderChanges > 0))
-            JoinedCluster.RequireNew(options, self);
+            ClusterJoin.RequireNew(options, self);
         return true;
     }
 

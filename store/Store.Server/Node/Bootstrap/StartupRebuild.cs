@@ -33,7 +33,7 @@ sealed class StartupRebuild(ServerOptions options, TlsDialing tls, TimeProvider 
 
         var name = part == CorruptPart.Log ? "log" : "state";
         Log.CorruptAtStartup(logger, name, failure.Message, urls);
-        Members = await JoinedCluster.FindRunningAsync(owner.ClusterId, urls, tls, time, cancellationToken)
+        Members = await ClusterJoin.FindRunningAsync(owner.ClusterId, urls, tls, time, cancellationToken)
             ?? throw Unrecoverable(
                 options,
                 failure,
@@ -63,7 +63,10 @@ sealed class StartupRebuild(ServerOptions options, TlsDialing tls, TimeProvider 
     {
         var urls = data.Peers?.Peers.Where(peer => part == CorruptPart.State || !peer.IsLearner)
             .SelectMany(peer => peer.PeerUrls)
-            ?? JoinedCluster.Others(options);
-        return [.. urls.Select(url => options.PeerNamespace is "" ? url : MovedPeers.Move(url, options.PeerNamespace))];
+            ?? ClusterJoin.Others(options);
+        return
+        [
+            .. urls.Select(url => options.PeerNamespace is "" ? url : PeerUrlRewriter.Move(url, options.PeerNamespace)),
+        ];
     }
 }

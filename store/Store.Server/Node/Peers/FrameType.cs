@@ -27,7 +27,7 @@ enum FrameType : byte
     Ping = 32,
     Pong = 33,
 
-    /// <summary>Nonce (8), channel (1): see <see cref="PeerDialBacks"/>.</summary>
+    /// <summary>Nonce (8), channel (1): see <see cref="DialBackCoordinator"/>.</summary>
     DialBack = 34,
 
     Request = 40,

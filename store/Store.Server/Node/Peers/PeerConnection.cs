@@ -57,7 +57,7 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
         }
     }
 
-    /// <summary>Asks the peer to open a connection to this member (<see cref="PeerDialBacks"/>).</summary>
+    /// <summary>Asks the peer to open a connection to this member (<see cref="DialBackCoordinator"/>).</summary>
     public void RequestDialBack(PeerChannel channel, ulong nonce) => Send(FrameType.DialBack, nonce, channel);
 
     /// <summary>Starts sending what is queued. Never blocks.</summary>
@@ -185,7 +185,7 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
                 network.DialBacks.Start(peer, nonce: reader.Long(), (PeerChannel)reader.Byte());
                 break;
             default:
-                if (network.Lies.Read(type, payload, peer, network.Self) is { } message)
+                if (network.Validator.Read(type, payload, peer, network.Self) is { } message)
                     batch.Add(message);
                 break;
         }

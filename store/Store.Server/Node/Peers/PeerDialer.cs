@@ -8,7 +8,7 @@ using Store.State;
 namespace Store.Server;
 
 /// <param name="Stream">Null if the member rejected the connection.</param>
-sealed record DialResult(Stream? Stream, PeerAnswer Answer)
+sealed record DialResult(Stream? Stream, HandshakeResponse Answer)
 {
     /// <summary>The socket under the stream, if there is neither TLS nor a forward proxy in between.</summary>
     public Socket? Socket { get; init; }
@@ -68,17 +68,17 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
         foreach (var (name, value) in hello.Headers(Convert.ToBase64String(RandomNumberGenerator.GetBytes(16))))
             request.Headers.TryAddWithoutValidation(name, value);
         var (response, socket) = await tls.SendOnceAsync(url, request, cancellationToken);
-        var answer = PeerAnswer.Parse(name =>
+        var answer = HandshakeResponse.Parse(name =>
             response.Headers.NonValidated.TryGetValues(name, out var values) ? values.ToString() : null
         );
         if (answer is not null && Cluster().FormerIncarnations.Contains(answer.Incarnation))
-            answer = answer with { Refusal = PeerRefusal.FormerCluster };
+            answer = answer with { Refusal = HandshakeResult.FormerCluster };
         // The stream owns the connection from here on.
-        if (answer is { Refusal: PeerRefusal.Welcome } && response.StatusCode == HttpStatusCode.SwitchingProtocols)
+        if (answer is { Refusal: HandshakeResult.Welcome } && response.StatusCode == HttpStatusCode.SwitchingProtocols)
             return new(await response.Content.ReadAsStreamAsync(CancellationToken.None), answer) { Socket = socket };
         using (response)
         {
-            return answer is { Refusal: not PeerRefusal.Welcome }
+            return answer is { Refusal: not HandshakeResult.Welcome }
                 ? new(null, answer)
                 : throw new NotUpgradedException(url, response.StatusCode);
         }

@@ -36,7 +36,7 @@ static class PeerFrames
         CancellationToken cancellationToken
     )
     {
-        using var unfinished = UnfinishedFrames.All.Of(input);
+        using var unfinished = PartialFrameLimiter.All.Of(input);
         while (true)
         {
             var read = await input.ReadAsync(cancellationToken);
@@ -63,7 +63,7 @@ static class PeerFrames
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        using var unfinished = UnfinishedFrames.All.Of(input);
+        using var unfinished = PartialFrameLimiter.All.Of(input);
         while (true)
         {
             var read = await input.ReadAsync(cancellationToken);

@@ -16,7 +16,7 @@ enum PeerChannel : byte
 }
 
 /// <summary>Why a member rejected a connection, or <see cref="Welcome"/>. The names are on the wire.</summary>
-enum PeerRefusal : byte
+enum HandshakeResult : byte
 {
     Welcome = 0,
     ClusterIdMismatch = 1,
@@ -43,7 +43,7 @@ enum PeerRefusal : byte
 /// </remarks>
 /// <param name="PeerUrls">The caller's. A lagging member dials them if its log does not name the caller yet.</param>
 /// <param name="Incarnation">The caller's <see cref="ClusterView.Incarnation"/>, or 0.</param>
-/// <param name="DialBackNonce">From the request that the caller responds to (<see cref="PeerDialBacks"/>), or
+/// <param name="DialBackNonce">From the request that the caller responds to (<see cref="DialBackCoordinator"/>), or
 /// 0.</param>
 sealed record PeerHandshake(
     PeerChannel Channel,
@@ -94,14 +94,14 @@ sealed record PeerHandshake(
 }
 
 /// <summary>A member's response to a <see cref="PeerHandshake"/>, with its own cluster, ID and incarnation.</summary>
-sealed record PeerAnswer(PeerRefusal Refusal, ulong ClusterId, NodeId Member, ulong Incarnation)
+sealed record HandshakeResponse(HandshakeResult Refusal, ulong ClusterId, NodeId Member, ulong Incarnation)
 {
     const string ResultHeader = "X-Peer-Result";
 
     /// <param name="key">The request's Sec-WebSocket-Key.</param>
     public (string Name, string Value)[] Headers(string key) =>
         [
-            .. Refusal == PeerRefusal.Welcome
+            .. Refusal == HandshakeResult.Welcome
                 ? [.. PeerHeaders.Upgrade, ("Sec-WebSocket-Accept", AcceptOf(key))]
                 : new[] { ("Cache-Control", "no-store") },
             .. PeerHeaders.Sender(ClusterId, Member, Incarnation),
@@ -110,10 +110,10 @@ sealed record PeerAnswer(PeerRefusal Refusal, ulong ClusterId, NodeId Member, ul
 
     /// <summary>Null if the response is not from a member.</summary>
     /// <param name="header">Returns the value of a response header, or null.</param>
-    public static PeerAnswer? Parse(Func<string, string?> header) =>
+    public static HandshakeResponse? Parse(Func<string, string?> header) =>
         PeerHeaders.ParseSender(header) is var (clusterId, member, incarnation) && header(ResultHeader) is { } result
             ? new(
-                PeerHeaders.ParseName<PeerRefusal>(result) ?? PeerRefusal.UnsupportedVersion,
+                PeerHeaders.ParseName<HandshakeResult>(result) ?? HandshakeResult.UnsupportedVersion,
                 clusterId,
                 member,
                 incarnation

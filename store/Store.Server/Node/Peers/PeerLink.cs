@@ -26,7 +26,7 @@ sealed class PeerLink : IAsyncDisposable
     readonly CancellationTokenSource stopping = new();
     readonly Lock gate = new();
     readonly List<Accepted> accepted = [];
-    readonly OneWayReport oneWay;
+    readonly OneWayLinkReporter oneWay;
     readonly Task dialing;
     PeerConnection? dialed;
     volatile PeerConnection? route;
@@ -187,7 +187,7 @@ sealed class PeerLink : IAsyncDisposable
         {
             dialError = e.Message;
             if (e is InvalidDataException)
-                network.Lies.Tell(Id, e.Message);
+                network.Validator.Reject(Id, e.Message);
         }
         Update(() => (dialed, connectedUrl) = (null, null), dialError);
         await input.CompleteAsync();

@@ -15,12 +15,12 @@ sealed class PeerNetwork : IAsyncDisposable
     /// like.</summary>
     const int UnknownMax = 16;
 
-    readonly PeerLogLines news;
+    readonly PeerStatusLogger news;
     readonly Lock gate = new();
-    readonly HashSet<(NodeId, PeerRefusal)> refusalsLogged = [];
+    readonly HashSet<(NodeId, HandshakeResult)> refusalsLogged = [];
     readonly List<Task> retiring = [];
     ImmutableDictionary<NodeId, PeerLink> links = ImmutableDictionary<NodeId, PeerLink>.Empty;
-    ImmutableDictionary<NodeId, PeerRequests> requests = ImmutableDictionary<NodeId, PeerRequests>.Empty;
+    ImmutableDictionary<NodeId, PeerRpcClient> requests = ImmutableDictionary<NodeId, PeerRpcClient>.Empty;
     ClusterView cluster = ClusterView.Empty;
     bool stopped;
 
@@ -36,7 +36,7 @@ sealed class PeerNetwork : IAsyncDisposable
         (ClusterId, Self, Tls, Time, Logger) = (clusterId, self, tls, time, logger);
         DialBacks = new(this);
         news = new(self, time, logger);
-        Lies = new(time, logger);
+        Validator = new(time, logger);
         Dialer = new(clusterId, self, ownPeerUrls, tls) { Cluster = () => Cluster };
     }
 
@@ -46,7 +46,7 @@ sealed class PeerNetwork : IAsyncDisposable
 
     public TimeProvider Time { get; }
 
-    /// <inheritdoc cref="MovedPeers"/>
+    /// <inheritdoc cref="PeerUrlRewriter"/>
     /// <remarks>Empty where the log is right.</remarks>
     public string Namespace { get; init; } = "";
 
@@ -55,13 +55,13 @@ sealed class PeerNetwork : IAsyncDisposable
 
     internal PeerDialer Dialer { get; }
 
-    internal PeerDialBacks DialBacks { get; }
+    internal DialBackCoordinator DialBacks { get; }
 
     internal TlsDialing Tls { get; }
 
     internal ILogger Logger { get; }
 
-    internal PeerLies Lies { get; init; }
+    internal PeerMessageValidator Validator { get; init; }
 
     /// <summary>Set once, before the first member is added, like <see cref="Unreachable"/>.</summary>
     public Action<NodeId> Reached { get; set; } = _ => { };
@@ -136,7 +136,7 @@ sealed class PeerNetwork : IAsyncDisposable
     void Know(NodeId id, IReadOnlyList<string> urls, bool isNamed)
     {
         if (Namespace.Length > 0)
-            urls = [.. urls.Select(url => MovedPeers.Move(url, Namespace))];
+            urls = [.. urls.Select(url => PeerUrlRewriter.Move(url, Namespace))];
         lock (gate)
         {
             if (stopped || urls.Count == 0 || Cluster.Removed.Contains(id))
@@ -167,7 +167,7 @@ sealed class PeerNetwork : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
-        PeerRequests? channel;
+        PeerRpcClient? channel;
         lock (gate)
         {
             if (stopped)
@@ -239,15 +239,15 @@ sealed class PeerNetwork : IAsyncDisposable
     {
         Log.PeerHungUp(Logger, id.ToString(), reason.Message);
         if (reason is InvalidDataException)
-            Lies.Tell(id, reason.Message);
+            Validator.Reject(id, reason.Message);
     }
 
     static void CountSendFailure(NodeId to) =>
         StoreMetrics.PeerSentFailures.Add(1, new KeyValuePair<string, object?>("To", to.ToString()));
 
-    internal void Refused(NodeId id, PeerAnswer answer)
+    internal void Refused(NodeId id, HandshakeResponse answer)
     {
-        var isRemoval = answer.Refusal == PeerRefusal.RemovedMember;
+        var isRemoval = answer.Refusal == HandshakeResult.RemovedMember;
         // Anybody can introduce himself and is dialled then. His word must not end this member, unless it has no log
         // yet and knows nobody else.
         if (
@@ -263,7 +263,7 @@ sealed class PeerNetwork : IAsyncDisposable
     }
 
     /// <summary>Says why once, not at every attempt.</summary>
-    void TellRefused(NodeId id, PeerAnswer answer)
+    void TellRefused(NodeId id, HandshakeResponse answer)
     {
         lock (gate)
         {
@@ -272,13 +272,13 @@ sealed class PeerNetwork : IAsyncDisposable
         }
         var reason = answer.Refusal switch
         {
-            PeerRefusal.ClusterIdMismatch =>
+            HandshakeResult.ClusterIdMismatch =>
                 $"cluster ID mismatch: it belongs to cluster {answer.ClusterId:x}, this member to"
                     + $" {ClusterId:x}; check --initial-cluster-token and the data directory",
-            PeerRefusal.UnknownMember =>
+            HandshakeResult.UnknownMember =>
                 $"unknown member: at that address answers member {answer.Member}; check the peer URLs",
-            PeerRefusal.RemovedMember => "removed member: this member was removed from the cluster",
-            PeerRefusal.FormerCluster => Cluster.FormerIncarnations.Contains(answer.Incarnation)
+            HandshakeResult.RemovedMember => "removed member: this member was removed from the cluster",
+            HandshakeResult.FormerCluster => Cluster.FormerIncarnations.Contains(answer.Incarnation)
                 ? $"it {FormerData}"
                 : $"this member {FormerData}",
             _ => "it speaks another version of the peer protocol",

@@ -135,7 +135,7 @@ sealed class PeerPort : IAsyncDisposable
             case PeerHandshake.Path:
                 return peers.ServeAsync(http);
             case "/members":
-                var (header, value, body) = JoinedCluster.Answer(clusterId, loop.View.Cluster);
+                var (header, value, body) = ClusterJoin.Answer(clusterId, loop.View.Cluster);
                 http.Response.Headers[header] = value;
                 return PlainAnswer.WriteAsync(http, StatusCodes.Status200OK, PlainAnswer.Json, body);
             case "/version":

@@ -17,7 +17,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
     readonly HashSet<(NodeId From, PeerChannel Channel, string Reason)> refusalsLogged = [];
     readonly LineRate refusals = new(TimeProvider.System);
 
-    public PeerQuestions? Questions { get; set; }
+    public PeerRpcHandler? Questions { get; set; }
 
     public SnapshotInbox? Snapshots { get; set; }
 
@@ -41,11 +41,11 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             return;
         }
         var refusal =
-            headers[PeerHeaders.Protocol] == PeerHandshake.Protocol ? Judge(hello) : PeerRefusal.UnsupportedVersion;
-        var answer = new PeerAnswer(refusal, network.ClusterId, network.Self, network.Cluster.Incarnation);
+            headers[PeerHeaders.Protocol] == PeerHandshake.Protocol ? Judge(hello) : HandshakeResult.UnsupportedVersion;
+        var answer = new HandshakeResponse(refusal, network.ClusterId, network.Self, network.Cluster.Incarnation);
         foreach (var (name, value) in answer.Headers(headers[PeerHeaders.Key].ToString()))
             http.Response.Headers[name] = value;
-        if (refusal != PeerRefusal.Welcome)
+        if (refusal != HandshakeResult.Welcome)
         {
             http.Response.StatusCode = StatusCodes.Status412PreconditionFailed;
             TurnAway(hello, refusal);
@@ -109,28 +109,28 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
         );
     }
 
-    PeerRefusal Judge(PeerHandshake hello)
+    HandshakeResult Judge(PeerHandshake hello)
     {
         if (hello.ClusterId != network.ClusterId)
-            return PeerRefusal.ClusterIdMismatch;
+            return HandshakeResult.ClusterIdMismatch;
         if (hello.To != network.Self || hello.From == network.Self || hello.From.IsNone)
-            return PeerRefusal.UnknownMember;
+            return HandshakeResult.UnknownMember;
         if (network.Cluster.Removed.Contains(hello.From))
-            return PeerRefusal.RemovedMember;
+            return HandshakeResult.RemovedMember;
         if (network.Cluster.FormerIncarnations.Contains(hello.Incarnation))
-            return PeerRefusal.FormerCluster;
-        return network.IsAlone ? PeerRefusal.UnknownMember : PeerRefusal.Welcome;
+            return HandshakeResult.FormerCluster;
+        return network.IsAlone ? HandshakeResult.UnknownMember : HandshakeResult.Welcome;
     }
 
-    void TurnAway(PeerHandshake hello, PeerRefusal refusal)
+    void TurnAway(PeerHandshake hello, HandshakeResult refusal)
     {
         var reason = refusal switch
         {
-            PeerRefusal.ClusterIdMismatch =>
+            HandshakeResult.ClusterIdMismatch =>
                 $"cluster ID mismatch: it belongs to cluster {hello.ClusterId:x}, this member to {network.ClusterId:x}",
-            PeerRefusal.UnknownMember => $"unknown member: it looks for {hello.To}, this is {network.Self}",
-            PeerRefusal.RemovedMember => "removed member",
-            PeerRefusal.FormerCluster => $"it {PeerNetwork.FormerData}",
+            HandshakeResult.UnknownMember => $"unknown member: it looks for {hello.To}, this is {network.Self}",
+            HandshakeResult.RemovedMember => "removed member",
+            HandshakeResult.FormerCluster => $"it {PeerNetwork.FormerData}",
             _ => "it speaks another version of the peer protocol",
         };
         int unsaid;

@@ -29,7 +29,7 @@ static partial class Log
         Message = "a peer says what no member would say, and is not heard: it may be taken over, or somebody else"
             + " speaks in its name; look at that member, and at who reaches the peer port"
     )]
-    public static partial void PeerLies(ILogger logger, string peer, string reason, int unsaid);
+    public static partial void PeerMessageRejected(ILogger logger, string peer, string reason, int unsaid);
 
     [LoggerMessage(
         Level = LogLevel.Error,

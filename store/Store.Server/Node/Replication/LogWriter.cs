@@ -14,7 +14,7 @@ sealed class LogWriter : IDisposable
     readonly Action<ulong> persisted;
     readonly Action<Exception> failed;
     readonly Lock gate = new();
-    readonly Doorbell bell = new();
+    readonly FutexEvent bell = new();
     readonly Thread thread;
     List<PersistRequest> queued = [];
     List<PersistRequest> writing = [];

@@ -12,7 +12,7 @@ namespace Store.Server;
 sealed class LoopInbox(int requestsMax, long requestBytesMax)
 {
     readonly Lock gate = new();
-    readonly Doorbell bell = new();
+    readonly FutexEvent bell = new();
     Batch filling = new();
     Batch spare = new();
 

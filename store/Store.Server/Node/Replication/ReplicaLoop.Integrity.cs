@@ -83,7 +83,7 @@ public sealed partial class ReplicaLoop
             return false;
         var answer = await network.AskAsync(
             leader,
-            static question => question.WriteByte((byte)PeerQuestion.CompareContent),
+            static question => question.WriteByte((byte)PeerRpcMethod.CompareContent),
             ContentTimeout,
             cancellationToken
         );
@@ -123,7 +123,7 @@ public sealed partial class ReplicaLoop
             member,
             question =>
             {
-                question.WriteByte((byte)PeerQuestion.HashKv);
+                question.WriteByte((byte)PeerRpcMethod.HashKv);
                 question.WriteLong((ulong)revision.Value);
             },
             ContentTimeout,

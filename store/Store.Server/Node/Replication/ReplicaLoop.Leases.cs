@@ -49,7 +49,7 @@ public sealed partial class ReplicaLoop
         LeaseRenewal renewal;
         if (current.Leader == Status.Id)
             renewal = await RenewHereAsync(id).WaitAsync(current.Ended);
-        else if (await AskAboutLeaseAsync(current, PeerQuestion.RenewLease, id) is { } reader)
+        else if (await AskAboutLeaseAsync(current, PeerRpcMethod.RenewLease, id) is { } reader)
             renewal = new(reader.Name<StoreError>(), (long)reader.Long());
         else
             return null;
@@ -61,14 +61,14 @@ public sealed partial class ReplicaLoop
         LeaseRemaining remaining;
         if (current.Leader == Status.Id)
             remaining = await TimeToLiveHereAsync(id).WaitAsync(current.Ended);
-        else if (await AskAboutLeaseAsync(current, PeerQuestion.LeaseTimeToLive, id) is { } reader)
+        else if (await AskAboutLeaseAsync(current, PeerRpcMethod.LeaseTimeToLive, id) is { } reader)
             remaining = new(reader.Name<StoreError>(), (long)reader.Long(), (long)reader.Long());
         else
             return null;
         return IsFinal(remaining.Error) ? remaining : null;
     }
 
-    Task<PayloadReader?> AskAboutLeaseAsync(Leadership current, PeerQuestion kind, LeaseId id) =>
+    Task<PayloadReader?> AskAboutLeaseAsync(Leadership current, PeerRpcMethod kind, LeaseId id) =>
         network.AskAsync(
             current.Leader,
             question =>

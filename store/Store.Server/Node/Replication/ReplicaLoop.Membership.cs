@@ -52,7 +52,7 @@ public sealed partial class ReplicaLoop
             current.Leader,
             question =>
             {
-                question.WriteByte((byte)PeerQuestion.ChangeMembership);
+                question.WriteByte((byte)PeerRpcMethod.ChangeMembership);
                 question.WriteByte((byte)kind);
                 question.WriteBytes(encoded);
             },

@@ -29,13 +29,13 @@ public sealed partial class ReplicaLoop : IDisposable
     readonly ILogger logger;
     readonly LoopInbox inbox;
     readonly TickSource ticks;
-    readonly StepClock steps;
+    readonly LogTimings steps;
     readonly MemberClock clock;
     readonly LineRate slowApplies;
     readonly LinePause withheld;
-    readonly RaftLogLines news;
-    readonly LatenessLogLines lateness;
-    readonly SignsOfLife signs;
+    readonly RaftStatusLogger news;
+    readonly SlowLeaderLogger lateness;
+    readonly HeartbeatProxy signs;
     readonly ThreadCpuClock cpu = new();
     readonly LoopWatchdog watchdog;
     readonly Thread thread;
@@ -94,10 +94,10 @@ public sealed partial class ReplicaLoop : IDisposable
     internal ClockReading Clock => clock.Read() with { Estimate = replica.ClockEstimate };
 
     /// <summary>What requests wait for.</summary>
-    internal StepClock Steps => steps;
+    internal LogTimings Steps => steps;
 
     /// <summary>When nothing of this process ran.</summary>
-    internal Standstill Standstill { get; }
+    internal PauseDetector Standstill { get; }
 
     /// <summary>How long the loop has been blocked. Zero, or one tick, while it is idle or working.</summary>
     internal TimeSpan Stalled => watchdog.Stalled;
@@ -355,7 +355,7 @@ public sealed partial class ReplicaLoop : IDisposable
         foreach (var message in batch.Messages)
         {
             if (replica.DoubtOf(message) is { } doubt)
-                network.Lies.Tell(message.From, $"{message.GetType().Name}: {doubt}");
+                network.Validator.Reject(message.From, $"{message.GetType().Name}: {doubt}");
             else
                 replica.Receive(message);
         }

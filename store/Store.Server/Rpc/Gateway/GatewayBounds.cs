@@ -13,7 +13,7 @@ sealed record GatewayBounds(int MessageBytes, long Parts, Sharing Sharing)
     static readonly TimeSpan ArrivalTimeMax = TimeSpan.FromSeconds(30);
 
     public static GatewayBounds Of(ServerOptions options, Sharing sharing) =>
-        new(options.MessageBytesMax, TxnParts.Most(options.TxnOperationsMax), sharing);
+        new(options.MessageBytesMax, TxnOperationCount.Most(options.TxnOperationsMax), sharing);
 
     /// <summary>What the client sends.</summary>
     public JsonValues ValuesOf(HttpContext http, PipeReader body)

@@ -17,8 +17,8 @@ sealed class BoundedTxn(UnaryMethod inner, int operationsMax) : UnaryMethod(inne
 
     public override ValueTask<Answer> CallAsync(ReadOnlySequence<byte> message, Caller caller)
     {
-        var most = TxnParts.Most(operationsMax);
-        var parts = TxnParts.Count(message, most);
+        var most = TxnOperationCount.Most(operationsMax);
+        var parts = TxnOperationCount.Count(message, most);
         if (parts > most)
             return new(StoreError.TooManyOperations);
         return parts > FreeParts && caller.Request?.TryHold(parts * PartBytes) == false

@@ -52,7 +52,7 @@ static class RequestSteps
     }
 
     /// <summary>What a request that has no answer yet does or waits for.</summary>
-    public static string Now(RunningRequest request, StepClock clock)
+    public static string Now(RunningRequest request, LogTimings clock)
     {
         var step = request.Step;
         if (step != Leader)

@@ -79,15 +79,15 @@ sealed class RunningRequest(RunningRequests.Group? home, int place)
     public long Applied { get; set; }
 
     /// <summary>Set once the request has ended.</summary>
-    public Gap Leaderless { get; set; } = Gap.None;
+    public TimeInterval Leaderless { get; set; } = TimeInterval.None;
 
     /// <summary>When this member had no processor. Set once the request has ended, if it was slow.</summary>
-    public Gap Standstill { get; set; } = Gap.None;
+    public TimeInterval Standstill { get; set; } = TimeInterval.None;
 
     public void Begin(string path, Client client, long now)
     {
         (Path, Client) = (path, client);
-        (Write, Applying, Applied, Standstill) = (null, 0, 0, Gap.None);
+        (Write, Applying, Applied, Standstill) = (null, 0, 0, TimeInterval.None);
         (MessageBytes, AnswerBytes, beginningLength) = (0, 0, 0);
         begunCount = 0;
         Enter(RequestSteps.Receiving, now);

@@ -166,7 +166,7 @@ static class NextStart
         var last = boot.Start.Entries is [.., var entry] ? entry.Index : boot.Start.Snapshot.Index;
         var missing = last.Value - state.Applied.Value;
         // After a crash, the newest membership may be only in the log.
-        var (voters, _) = ForcedCluster.Members(boot.Start with { Config = state.Config });
+        var (voters, _) = ForcedNewCluster.Members(boot.Start with { Config = state.Config });
         return $"It would go on as {identity}: "
             + (boot.Repair is null ? "" : "restart its log behind the snapshot that it has received, ")
             + (

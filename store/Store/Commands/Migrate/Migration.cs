@@ -116,7 +116,7 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
         return true;
     }
 
-    async Task<MemberDraft> CopyAsync(CancellationToken stopping)
+    async Task<StagedDataDirectory> CopyAsync(CancellationToken stopping)
     {
         (cluster, _) = await etcd.NewestAsync(stopping);
         var (clusterId, self, members) = InitialMembership.Of(member);
@@ -134,7 +134,7 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
             await etcd.SaveAsync(file, stopping);
             using var snapshot = SnapshotArchive.Open(file, HashCheck.Required);
             var first = InitialMembership.Entries(members);
-            var draft = MemberDraft.Make(
+            var draft = StagedDataDirectory.Make(
                 snapshot.Read,
                 member.DataDirectory,
                 member.WalDirectory,

@@ -1,0 +1,248 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text.Json;
+using Store.Protocol;
+using Store.Raft;
+using Store.State;
+
+namespace Store.Server;
+
+/// <summary>What the members of a running cluster say when one starts on an empty disk (GET /members on a peer port, as
+/// in etcd).</summary>
+static class ClusterJoin
+{
+    const string ClusterIdHeader = "X-Etcd-Cluster-ID";
+    static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    /// <summary>For members of a new cluster, most of which do not run yet.</summary>
+    static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// The members of a new cluster by the flags, unless one of them that runs knows that this one has served before:
+    /// <list type="number">
+    /// <item>1 and 2 have acknowledged a write, 3 was away. All stop, and 2 loses its disk.</item>
+    /// <item>2 and 3 start first. If 2 began anew, it would vote for 3, and the write would be gone.</item>
+    /// </list>
+    /// Who does not listen yet is asked again when it speaks: <see cref="BootstrapGuard"/>.
+    /// </summary>
+    public static async Task<(ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members)> BeginAsync(
+        ServerOptions options,
+        TlsDialing tls,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
+    {
+        var first = InitialMembership.Of(options);
+        using var patience = new CancellationTokenSource(FirstPatience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, patience.Token);
+        var answers = await Task.WhenAll(Others(options).Select(url => TryAskAsync(tls, url, either.Token)));
+        cancellationToken.ThrowIfCancellationRequested();
+        foreach (var answer in answers)
+        {
+            if (answer is { } running && running.ClusterId == first.ClusterId)
+                RequireNew(options, running.Members.FirstOrDefault(member => member.Id == first.Self));
+        }
+        return first;
+    }
+
+    /// <summary>Who has told its addresses has served, and voted.</summary>
+    /// <param name="self">As another member knows this one.</param>
+    public static void RequireNew(ServerOptions options, ClusterMember? self)
+    {
+        if (self is { ClientUrls.Length: > 0 })
+            throw DiskLost(
+                options,
+                $"member {self.Id} has already been bootstrapped",
+                "and start it with --initial-cluster-state=existing"
+            );
+    }
+
+    static BootException DiskLost(ServerOptions options, string why, string then) =>
+        new(
+            $"{why}, but its disk is empty ({options.DataDirectory}): bring its data back, or, if it is lost,"
+                + $" remove the member (etcdctl member remove), add it anew {then}"
+        )
+        {
+            ExitCode = ExitCode.DataMissing,
+        };
+
+    public static List<string> Others(ServerOptions options) =>
+        [
+            .. options
+                .InitialCluster.SelectMany(member => member.PeerUrls)
+                .Except(options.InitialAdvertisePeerUrls, StringComparer.Ordinal),
+        ];
+
+    /// <summary>Asks everybody named in --initial-cluster until one answers. Throws with one clear line when this
+    /// member is not in the list.</summary>
+    public static async Task<(ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members)> AskAsync(
+        ServerOptions options,
+        TlsDialing tls,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
+    {
+        InitialMembership.RequireSelf(options);
+        if (options.Discovery is DiscoveryOptions.Service)
+            throw new BootException(
+                "--discovery-token is for the members of a new cluster: to join one that runs, name its members in"
+                    + " --initial-cluster instead of --discovery-endpoints and --discovery-token"
+            );
+        var others = Others(options);
+        // Who starts like this is meant to find itself on its disk (the operator keeps members so).
+        if (others.Count == 0)
+            throw DiskLost(
+                options,
+                $"{options.Name} is to be an existing member",
+                "and name the other members in --initial-cluster"
+            );
+        var started = time.GetTimestamp();
+        string failure;
+        do
+        {
+            failure = "";
+            foreach (var url in others)
+            {
+                try
+                {
+                    return FindSelf(await AskAsync(tls, url, cancellationToken), options);
+                }
+                catch (Exception e) when (IsNoAnswer(e) && !cancellationToken.IsCancellationRequested)
+                {
+                    failure = $"{url}: {e.Message}";
+                }
+            }
+            await Task.Delay(Pause, time, cancellationToken);
+        } while (time.GetElapsedTime(started) < Patience);
+        throw new BootException(
+            $"cannot fetch cluster info from peer urls {string.Join(',', others)}: {failure}; check that the"
+                + " other members run, or use --initial-cluster-state=new"
+        );
+    }
+
+    /// <summary>Polls the URLs until a running member of the cluster responds, and returns its member list. Null if
+    /// none has responded within a minute.</summary>
+    public static async Task<IReadOnlyList<ClusterMember>?> FindRunningAsync(
+        ulong clusterId,
+        IReadOnlyList<string> urls,
+        TlsDialing tls,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
+    {
+        var started = time.GetTimestamp();
+        do
+        {
+            await foreach (var asked in Task.WhenEach(urls.Select(url => TryAskAsync(tls, url, cancellationToken))))
+            {
+                if (await asked is { Members.Count: > 0 } running && running.ClusterId == clusterId)
+                    return running.Members;
+            }
+            await Task.Delay(Pause, time, cancellationToken);
+        } while (time.GetElapsedTime(started) < Patience);
+        return null;
+    }
+
+    static bool IsNoAnswer(Exception exception) =>
+        exception is HttpRequestException or JsonException or FormatException or OperationCanceledException;
+
+    /// <summary>Null: no answer.</summary>
+    public static async Task<(ulong ClusterId, IReadOnlyList<ClusterMember> Members)?> TryAskAsync(
+        TlsDialing tls,
+        string url,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            return await AskAsync(tls, url, cancellationToken);
+        }
+        catch (Exception e) when (IsNoAnswer(e))
+        {
+            return null;
+        }
+    }
+
+    static async Task<(ulong ClusterId, IReadOnlyList<ClusterMember> Members)> AskAsync(
+        TlsDialing tls,
+        string url,
+        CancellationToken cancellationToken
+    )
+    {
+        var peer = new Uri(url);
+        using var http = new HttpClient(tls.HttpHandler(peer)) { Timeout = AskTimeout };
+        using var response = await http.GetAsync(new Uri(UnixSockets.HttpUrlOf(peer), "/members"), cancellationToken);
+        response.EnsureSuccessStatusCode();
+        if (!response.Headers.TryGetValues(ClusterIdHeader, out var ids))
+            throw new FormatException("the answer names no cluster");
+        var clusterId = ulong.Parse(ids.First(), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+        using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync(cancellationToken));
+        return (clusterId, [.. json.RootElement.EnumerateArray().Select(Read)]);
+    }
+
+    static ClusterMember Read(JsonElement member) =>
+        new(
+            new(member.GetProperty("id").GetUInt64()),
+            member.TryGetProperty("name", out var name) ? name.GetString() ?? "" : "",
+            Strings(member, "peerURLs"),
+            Strings(member, "clientURLs"),
+            member.TryGetProperty("isLearner", out var learner) && learner.GetBoolean(),
+            ""
+        );
+
+    static ImmutableArray<string> Strings(JsonElement member, string name) =>
+        member.TryGetProperty(name, out var values) && values.ValueKind == JsonValueKind.Array
+            ? [.. values.EnumerateArray().Select(value => value.GetString()!)]
+            : [];
+
+    static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) FindSelf(
+        (ulong ClusterId, IReadOnlyList<ClusterMember> Members) cluster,
+        ServerOptions options
+    )
+    {
+        var own = options.InitialAdvertisePeerUrls;
+        var self = cluster.Members.FirstOrDefault(member => PeerUrls.AreSame(own, member.PeerUrls))
+            ?? throw new BootException(
+                $"no member of cluster {cluster.ClusterId:x} has the peer URLs {string.Join(',', own)}: add it"
+                    + " first (etcdctl member add), with the URLs of --initial-advertise-peer-urls"
+            );
+        RequireNew(options, self);
+        return (cluster.ClusterId, self.Id, cluster.Members);
+    }
+
+    /// <summary>The answer to such a question.</summary>
+    public static (string Header, string Value, byte[] Body) Answer(ulong clusterId, ClusterView cluster)
+    {
+        using var body = new MemoryStream();
+        using (var json = new Utf8JsonWriter(body))
+        {
+            json.WriteStartArray();
+            foreach (var member in cluster.Members.Values)
+                Write(json, member);
+            json.WriteEndArray();
+        }
+        return (ClusterIdHeader, clusterId.ToString("x"), body.ToArray());
+    }
+
+    static void Write(Utf8JsonWriter json, ClusterMember member)
+    {
+        json.WriteStartObject();
+        json.WriteNumber("id", member.Id.Value);
+        WriteStrings(json, "peerURLs", member.PeerUrls);
+        if (member.IsLearner)
+            json.WriteBoolean("isLearner", true);
+        json.WriteString("name", member.Name);
+        WriteStrings(json, "clientURLs", member.ClientUrls);
+        json.WriteEndObject();
+    }
+
+    static void WriteStrings(Utf8JsonWriter json, string name, ImmutableArray<string> values)
+    {
+        json.WriteStartArray(name);
+        foreach (var value in values)
+            json.WriteStringValue(value);
+        json.WriteEndArray();
+    }
+}

@@ -1,0 +1,70 @@
+using Microsoft.Extensions.Logging;
+using Store.Raft;
+using Store.State;
+
+namespace Store.Server;
+
+/// <summary>
+/// Reads what peers say, and keeps out what no member would say. The core and the state rely on what they are given:
+/// without this one member that is taken over, or anybody who reaches an open peer port, could end all others.
+/// </summary>
+sealed class PeerMessageValidator(TimeProvider time, ILogger logger)
+{
+    readonly LineRate lines = new(time);
+
+    /// <summary>--max-txn-ops: what other members forward is held to the same rules as what clients ask for.</summary>
+    public int TxnOperationsMax { get; init; } = 128;
+
+    /// <summary>Counted, and logged as often as strangers may cause a line.</summary>
+    public void Reject(NodeId from, string reason)
+    {
+        StoreMetrics.PeerMessagesRefused.Add();
+        if (lines.MaySay(out var unsaid))
+            Log.PeerMessageRejected(logger, from.ToString(), reason, unsaid);
+    }
+
+    /// <summary>Null for a frame that carries no Raft message.</summary>
+    /// <exception cref="InvalidDataException">No member would say this: the connection is to be closed.</exception>
+    public Message? Read(FrameType type, ReadOnlyMemory<byte> payload, NodeId from, NodeId self)
+    {
+        var message = MessageCodec.Read(type, payload, from, self);
+        if (message is not null && MessageCheck.FlawOf(message) is { } flaw)
+            throw new InvalidDataException($"{type}: {flaw}");
+        if (message is Message.AppendEntries append)
+            RequireKnown(append);
+        return message is Message.Propose propose ? WithoutFlawed(propose) : message;
+    }
+
+    static void RequireKnown(Message.AppendEntries append)
+    {
+        for (var i = 0; i < append.Entries.Count; i++)
+        {
+            var entry = append.Entries[i];
+            if (entry.Kind == EntryKind.Normal && LoggedCommand.IsOfLaterVersion(entry.Data))
+                throw new InvalidDataException(
+                    $"{FrameType.AppendEntries}: entry {entry.Index} is a command of a later version; if there is one,"
+                        + " start it here"
+                );
+        }
+    }
+
+    /// <summary>The connection stays: other proposals on it are of other clients.</summary>
+    Message.Propose WithoutFlawed(Message.Propose propose)
+    {
+        List<ProposedEntry>? sound = null;
+        for (var i = 0; i < propose.Entries.Count; i++)
+        {
+            var entry = propose.Entries[i];
+            if (ProposalCheck.FlawOf(entry, TxnOperationsMax) is { } flaw)
+            {
+                sound ??= [.. propose.Entries.Take(i)];
+                Reject(propose.From, $"{FrameType.Propose}: {flaw}");
+            }
+            else
+            {
+                sound?.Add(entry);
+            }
+        }
+        return sound is null ? propose : propose with { Entries = sound };
+    }
+}

@@ -1,0 +1,53 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Store.Raft;
+
+namespace Store.Server;
+
+/// <summary>
+/// Tells in etcd's words who is lost and who is back: alerts look for them. Where etcd has two streams and two probes
+/// for a member, here is one connection, and one line for each pair.
+/// </summary>
+sealed class PeerStatusLogger(NodeId self, TimeProvider time, ILogger logger)
+{
+    const string Stream = "stream Message";
+
+    /// <summary>A member that is merely restarted, or starts with the others, is no news yet.</summary>
+    static readonly TimeSpan ProbePatience = TimeSpan.FromSeconds(5);
+
+    static readonly TimeSpan ProbePause = TimeSpan.FromSeconds(30);
+
+    readonly ConcurrentDictionary<NodeId, Outage> outages = new();
+    readonly ConcurrentDictionary<NodeId, string> notUpgraded = new();
+
+    public void Connected(NodeId id)
+    {
+        outages.TryRemove(id, out _);
+        Log.PeerConnected(logger, id.ToString());
+        Log.StreamEstablished(logger, Stream, self.ToString(), id.ToString());
+    }
+
+    public void Lost(NodeId id, string error)
+    {
+        notUpgraded.TryRemove(id, out _);
+        Log.StreamLost(logger, Stream, self.ToString(), id.ToString(), error);
+        Log.PeerInactive(logger, id.ToString(), error);
+    }
+
+    /// <summary>Logs a misconfigured proxy at once, and not again for each retry.</summary>
+    public void NotUpgraded(NodeId id, string error)
+    {
+        if (notUpgraded.TryAdd(id, error))
+            Log.PeerRefused(logger, id.ToString(), error);
+    }
+
+    /// <summary>An attempt to connect has failed.</summary>
+    public void Unreachable(NodeId id, string error)
+    {
+        var outage = outages.GetOrAdd(id, _ => new(time.GetTimestamp(), new(time, ProbePause)));
+        if (time.GetElapsedTime(outage.Since) >= ProbePatience && outage.Probes.MaySay())
+            Log.PeerUnhealthy(logger, "ROUND_TRIPPER_RAFT_MESSAGE", id.ToString(), "0s", error);
+    }
+
+    sealed record Outage(long Since, LinePause Probes);
+}

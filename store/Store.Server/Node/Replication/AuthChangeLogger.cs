@@ -1,0 +1,74 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
+using Store.State;
+
+namespace Store.Server;
+
+/// <summary>
+/// Tells how users, roles and permissions change, in etcd's words and on every member. For the loop's thread.
+/// </summary>
+/// <param name="told">What was so before this member started is no news.</param>
+sealed class AuthChangeLogger(AuthView told, ILogger logger)
+{
+    AuthView told = told;
+
+    public void Tell(AuthView auth)
+    {
+        if (ReferenceEquals(auth, told))
+            return;
+        var before = told;
+        told = auth;
+        TellRoles(before.Roles, auth.Roles);
+        TellUsers(before, auth);
+        if (auth.Enabled && auth.EnabledSince != before.EnabledSince)
+            Log.AuthEnabled(logger);
+        else if (!auth.Enabled && before.Enabled)
+            Log.AuthDisabled(logger);
+    }
+
+    void TellUsers(AuthView before, AuthView auth)
+    {
+        foreach (var user in auth.Users.Values)
+        {
+            if (!before.Users.TryGetValue(user.Name, out var known))
+                Log.UserAdded(logger, user.Name);
+            else if (known.PasswordSince != user.PasswordSince)
+                Log.PasswordChanged(logger, user.Name, user.Roles);
+            TellRolesOf(user, known?.Roles ?? [], auth);
+        }
+        foreach (var gone in before.Users.Values.Where(user => !auth.Users.ContainsKey(user.Name)))
+            Log.UserDeleted(logger, gone.Name, gone.Roles);
+    }
+
+    void TellRolesOf(AuthUser user, ImmutableArray<string> before, AuthView auth)
+    {
+        if (before == user.Roles)
+            return;
+        foreach (var role in user.Roles.Except(before, StringComparer.Ordinal))
+            Log.RoleGranted(logger, user.Name, user.Roles, role);
+        // A role that is deleted leaves its users without a word.
+        foreach (var role in before.Except(user.Roles, StringComparer.Ordinal))
+            if (role == AuthView.Root || auth.Roles.ContainsKey(role))
+                Log.RoleRevoked(logger, user.Name, before, user.Roles, role);
+    }
+
+    void TellRoles(ImmutableDictionary<string, AuthRole> before, ImmutableDictionary<string, AuthRole> roles)
+    {
+        foreach (var role in roles.Values)
+        {
+            if (!before.TryGetValue(role.Name, out var known))
+                Log.RoleCreated(logger, role.Name);
+            if (ReferenceEquals(known, role))
+                continue;
+            var permissions = known?.Permissions ?? [];
+            foreach (var granted in role.Permissions.Except(permissions))
+                Log.PermissionGranted(logger, role.Name, granted.Type.ToString().ToUpperInvariant());
+            foreach (var revoked in permissions.Where(each => !role.Permissions.Any(now => IsSameRange(now, each))))
+                Log.PermissionRevoked(logger, role.Name, revoked.Key.ToStringUtf8(), revoked.RangeEnd.ToStringUtf8());
+        }
+        foreach (var gone in before.Keys.Where(name => !roles.ContainsKey(name)))
+            Log.RoleDeleted(logger, gone);
+    }
+
+    static bool IsSameRange(RangePermission a, RangePermission b) => a.Key == b.Key && a.RangeEnd == b.RangeEnd;
+}

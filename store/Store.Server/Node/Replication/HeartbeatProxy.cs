@@ -1,0 +1,50 @@
+using Store.Raft;
+
+namespace Store.Server;
+
+/// <summary>
+/// Speaks for the replica while its thread is busy with one thing for longer than a heartbeat interval: the deletion of
+/// a million keys is one entry of the log, and takes seconds. Without this, members that are through with it sooner
+/// would elect another leader, who has to do the same.
+/// </summary>
+sealed class HeartbeatProxy : IDisposable
+{
+    /// <summary>Whoever is busy for longer is rather taken for broken.</summary>
+    static readonly TimeSpan BusyMax = TimeSpan.FromSeconds(10);
+
+    readonly TimeProvider time;
+    readonly TimeSpan interval;
+    readonly Func<RaftStatus> status;
+    readonly Action<IReadOnlyList<Message>> send;
+    readonly ITimer timer;
+    long busySince;
+
+    /// <param name="status">As of the replica's last turn.</param>
+    /// <param name="send">Called on a thread of the pool.</param>
+    public HeartbeatProxy(
+        TimeProvider time,
+        TimeSpan interval,
+        Func<RaftStatus> status,
+        Action<IReadOnlyList<Message>> send
+    )
+    {
+        (this.time, this.interval, this.status, this.send) = (time, interval, status, send);
+        timer = time.CreateTimer(_ => Look(), null, interval, interval);
+    }
+
+    public void Begin() => Volatile.Write(ref busySince, Math.Max(1, time.GetTimestamp()));
+
+    public void End() => Volatile.Write(ref busySince, 0);
+
+    void Look()
+    {
+        var since = Volatile.Read(ref busySince);
+        if (since == 0)
+            return;
+        var busy = time.GetElapsedTime(since);
+        if (busy >= interval && busy < BusyMax)
+            send(status().KeepAlives());
+    }
+
+    public void Dispose() => timer.Dispose();
+}

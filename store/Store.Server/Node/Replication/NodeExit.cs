@@ -1,0 +1,17 @@
+using Store.Protocol;
+using Store.Storage;
+
+namespace Store.Server;
+
+/// <summary>Why a member stopped by itself.</summary>
+/// <param name="Message">One line that says what happened and what to do.</param>
+public sealed record NodeExit(ExitCode ExitCode, string Message)
+{
+    public static ExitCode CodeOf(Exception exception) =>
+        exception switch
+        {
+            ConfigurationException => ExitCode.InvalidConfiguration,
+            BootException boot => boot.ExitCode,
+            _ => StorageFaults.Classify(exception),
+        };
+}

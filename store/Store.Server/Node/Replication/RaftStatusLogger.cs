@@ -1,0 +1,73 @@
+using Microsoft.Extensions.Logging;
+using Store.Raft;
+
+namespace Store.Server;
+
+/// <summary>
+/// Tells of elections and members in the words of etcd's Raft, for which operators and tests look in logs. For the
+/// loop's thread.
+/// </summary>
+sealed class RaftStatusLogger(ILogger logger)
+{
+    static readonly KeyValuePair<string, object?>[] Fields = [new("logger", "raft")];
+
+    RaftStatus? told;
+
+    /// <param name="status">After a turn: what came and went within it is not told.</param>
+    /// <param name="diskHangs">Why a leader steps down that has its followers.</param>
+    public void Tell(RaftStatus status, bool diskHangs)
+    {
+        var before = told;
+        told = status;
+        if (before is null || before.Role != status.Role || before.Term != status.Term)
+        {
+            if (status.Role == RaftRole.PreCandidate)
+                Say("ElectionStarting", $"{status.Id} is starting a new election at term {status.Term}");
+            if (before?.Role == RaftRole.Leader && status.Leader.IsNone && status.Term == before.Term)
+                Say(
+                    "SteppedDown",
+                    $"{status.Id} stepped down to follower since"
+                        + $" {(diskHangs ? "its disk hangs" : "quorum is not active")}",
+                    LogLevel.Warning
+                );
+            Say("RoleChanged", $"{status.Id} became {NameOf(status.Role)} at term {status.Term}");
+        }
+        if (!ReferenceEquals(before?.Config, status.Config) && before?.Config.Equals(status.Config) != true)
+            Say("VotersChanged", $"{status.Id} switched to configuration {Words(status.Config)}");
+        TellLeader(before?.Leader ?? NodeId.None, status);
+        if (status.Recovery == (before?.Recovery ?? RecoveryPhase.None))
+            return;
+        if (status.RecoveryText is { } text)
+            Log.LogRecovering(logger, text);
+        else
+            Log.LogRecovered(logger);
+    }
+
+    void TellLeader(NodeId before, RaftStatus status)
+    {
+        if (before == status.Leader)
+            return;
+        Say(
+            "LeaderChanged",
+            $"raft.node: {status.Id} "
+                + (
+                    status.Leader.IsNone ? $"lost leader {before}"
+                    : before.IsNone ? $"elected leader {status.Leader}"
+                    : $"changed leader from {before} to {status.Leader}"
+                )
+                + $" at term {status.Term}"
+        );
+    }
+
+    void Say(string name, string message, LogLevel level = LogLevel.Information) =>
+        Log.Write(logger, level, name, message, Fields);
+
+    static string Words(MembershipConfig config) =>
+        $"voters=({Numbers(config.Voters)})"
+        + (config.Learners.IsEmpty ? "" : $" learners=({Numbers(config.Learners)})");
+
+    static string Numbers(IEnumerable<NodeId> members) => string.Join(' ', members.Select(id => id.Value));
+
+    static string NameOf(RaftRole role) =>
+        role == RaftRole.PreCandidate ? "pre-candidate" : role.ToString().ToLowerInvariant();
+}

@@ -1,0 +1,48 @@
+using Microsoft.Extensions.Logging;
+using Store.State;
+
+namespace Store.Server;
+
+/// <summary>
+/// Tells in etcd's words that reads wait for a leader, and that a leader is late. Alerts count such lines over minutes:
+/// one each few seconds is enough, where etcd has two a second. For the loop's thread.
+/// </summary>
+sealed class SlowLeaderLogger(TimeProvider time, LoopOptions options, ILogger logger)
+{
+    static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
+
+    readonly LinePause slowReads = new(time, Pause);
+    readonly LinePause failedReads = new(time, Pause);
+    readonly LinePause heartbeats = new(time, Pause);
+    long retries;
+
+    /// <param name="now">How often a round of reads was asked again since the start.</param>
+    public void TellReads(long now, ulong readId)
+    {
+        if (now == retries)
+            return;
+        retries = now;
+        if (slowReads.MaySay())
+            Log.ReadIndexSlow(logger, readId, "500ms");
+    }
+
+    public void TellRead(StoreError error)
+    {
+        if (error is not (StoreError.Stopped or StoreError.MemberRebuilding) && failedReads.MaySay())
+            Log.ReadIndexTimedOut(logger, GoDuration.Format(options.RequestTimeout));
+    }
+
+    /// <param name="skipped">So much later than three intervals.</param>
+    public void TellHeartbeat(TimeSpan skipped)
+    {
+        if (!heartbeats.MaySay())
+            return;
+        var interval = options.TickInterval;
+        Log.HeartbeatLate(
+            logger,
+            GoDuration.Format(interval),
+            GoDuration.Format(2 * interval),
+            GoDuration.Format(skipped + interval)
+        );
+    }
+}

@@ -1,0 +1,66 @@
+using Store.Protocol.Etcdserverpb;
+
+namespace Store.State;
+
+/// <summary>What rows of an answer take in memory. Rough on purpose: it has to be right within a factor of two, and the
+/// same for all who ask.</summary>
+static class ResponseCost
+{
+    /// <summary>The objects around one row.</summary>
+    public const long Row = 200;
+
+    /// <summary>A row that is known but not read.</summary>
+    public const long Found = 64;
+
+    /// <summary>A message holds the row, and the connection's buffer holds it once more.</summary>
+    public static long Of(int keyValueBytes) => Row + 2L * keyValueBytes;
+}
+
+/// <summary>
+/// How much memory the answer to the running command may take. For most commands nobody waits here: another member was
+/// asked, or the log is read at the start. Then no rows are collected at all, so that no command in the log can take
+/// more memory than its changes.
+/// </summary>
+/// <remarks>Answers are no part of the state: what a command changes is the same on every member, whoever waits for it
+/// and whatever it may take.</remarks>
+sealed class ResponseMemoryLimit(long costMax)
+{
+    public bool IsAwaited { get; private set; }
+
+    public long Left { get; private set; }
+
+    /// <summary>Something was left out: the answer is worth nothing.</summary>
+    public bool IsExceeded { get; private set; }
+
+    /// <summary>A row that only the response needs could not be read.</summary>
+    public bool IsCorrupt { get; private set; }
+
+    /// <summary>For the next command.</summary>
+    public void Open(bool isAwaited) => (IsAwaited, Left, IsExceeded, IsCorrupt) = (isAwaited, costMax, false, false);
+
+    /// <summary>Gives up the response, so that the command is applied without reading more rows for it.</summary>
+    public void AbandonAsCorrupt() => (IsExceeded, IsCorrupt) = (true, true);
+
+    /// <summary>False: leave the row out.</summary>
+    public bool Take(int keyValueBytes)
+    {
+        if (!IsAwaited || IsExceeded)
+            return false;
+        Left -= ResponseCost.Of(keyValueBytes);
+        IsExceeded = Left < 0;
+        return !IsExceeded;
+    }
+
+    /// <summary>The response to a range that was read with <see cref="Left"/> as its bound.</summary>
+    public RangeResponse Take(RangeResult result)
+    {
+        if (result.Error == StoreError.AnswerTooLarge)
+        {
+            IsExceeded = true;
+            return new();
+        }
+        foreach (var keyValue in result.KeyValues)
+            Take(keyValue.Length);
+        return Responses.Range(result);
+    }
+}

@@ -1,0 +1,17 @@
+using Xunit;
+
+namespace Store.Server.Tests;
+
+public sealed class PeerUrlRewriterTests
+{
+    [Theory]
+    [InlineData("http://s-2-0.s-peers.shop.svc:2380", "http://s-2-0.s-peers.trial.svc:2380")]
+    [InlineData("https://s-0.s.shop.svc.cluster.local:2380", "https://s-0.s.trial.svc.cluster.local:2380")]
+    [InlineData("http://etcd.example.com:2380", "http://etcd.example.com:2380")]
+    [InlineData("http://10.1.2.3:2380", "http://10.1.2.3:2380")]
+    [InlineData("http://localhost:2380", "http://localhost:2380")]
+    public void Members_of_a_namespace_are_looked_for_in_the_one_that_they_were_brought_to(
+        string logged,
+        string dialled
+    ) => Assert.Equal(dialled, PeerUrlRewriter.Move(logged, "trial"));
+}

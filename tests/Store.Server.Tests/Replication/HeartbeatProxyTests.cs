@@ -1,0 +1,68 @@
+using Microsoft.Extensions.Time.Testing;
+using Store.Raft;
+using Xunit;
+
+namespace Store.Server.Tests;
+
+public sealed class HeartbeatProxyTests
+{
+    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+
+    readonly FakeTimeProvider time = new();
+    readonly List<Message> sent = [];
+
+    [Fact]
+    public void A_leader_that_is_busy_for_longer_than_a_heartbeat_interval_is_spoken_for()
+    {
+        using var signs = Signs(RaftRole.Leader);
+        time.Advance(5 * Interval);
+        Assert.Empty(sent);
+
+        signs.Begin();
+        time.Advance(3 * Interval);
+        Assert.Equal([new NodeId(2), new NodeId(3)], sent.Select(message => message.To).Distinct());
+        Assert.All(sent, message => Assert.IsType<Message.Heartbeat>(message));
+
+        signs.End();
+        sent.Clear();
+        time.Advance(5 * Interval);
+        Assert.Empty(sent);
+    }
+
+    [Fact]
+    public void A_busy_follower_answers_its_leader_but_not_for_ever()
+    {
+        using var signs = Signs(RaftRole.Follower);
+        signs.Begin();
+        time.Advance(3 * Interval);
+        Assert.All(sent, message => Assert.Equal(new Message.HeartbeatReply(new(1), new(2), new(7), 0), message));
+        Assert.NotEmpty(sent);
+
+        time.Advance(TimeSpan.FromSeconds(10));
+        sent.Clear();
+        time.Advance(TimeSpan.FromSeconds(10));
+        Assert.Empty(sent);
+    }
+
+    HeartbeatProxy Signs(RaftRole role) =>
+        new(
+            time,
+            Interval,
+            () =>
+                new(
+                    new(1),
+                    role,
+                    new(7),
+                    new(role == RaftRole.Leader ? 1UL : 2UL),
+                    default,
+                    default,
+                    default,
+                    default,
+                    default,
+                    NodeId.None,
+                    new([new(1), new(2), new(3)], []),
+                    []
+                ),
+            sent.AddRange
+        );
+}
