@@ -16,7 +16,7 @@ sealed class MemberBuilder(int number)
     public bool Answers { get; set; } = true;
     public bool PodReady { get; set; } = true;
     public bool PodDeleting { get; set; }
-    public TicketKind Ticket { get; set; } = TicketKind.Sealed;
+    public BootstrapKind BootstrapMode { get; set; } = BootstrapKind.Sealed;
     public string? PodImage { get; set; }
     public string? SetImage { get; set; }
     public string SetOwner { get; set; } = "uid-1";
@@ -98,7 +98,7 @@ sealed class MemberBuilder(int number)
     public MemberReport Report() =>
         new((ulong)Number, ClusterId, (ulong)Leader, IsLearner, Version, Applied, Applied, Term: 2);
 
-    public V1StatefulSet Set(StoreCluster cluster, Membership? membership, string token, string defaultImage)
+    public V1StatefulSet Set(StoreCluster cluster, MemberList? membership, string token, string defaultImage)
     {
         var set = MemberStatefulSet.Build(
             cluster,
@@ -113,7 +113,7 @@ sealed class MemberBuilder(int number)
         return set;
     }
 
-    public V1Pod Pod(StoreCluster cluster, Membership? membership, string token, string defaultImage)
+    public V1Pod Pod(StoreCluster cluster, MemberList? membership, string token, string defaultImage)
     {
         var image = PodImage ?? SetImage ?? StoreImage.Of(cluster.Spec, defaultImage);
         var template = MemberStatefulSet
@@ -186,7 +186,7 @@ sealed class MemberBuilder(int number)
                 Labels = Labels.OfClaim(Name(cluster)),
                 CreationTimestamp = World.Now - ClaimAge,
                 Annotations = (
-                    DataMark.Of(cluster, Token ?? cluster.Status?.ClusterToken ?? "token") with
+                    VolumeIdentity.Of(cluster, Token ?? cluster.Status?.ClusterToken ?? "token") with
                     {
                         Removed = Removed,
                     }
@@ -214,12 +214,12 @@ sealed class MemberBuilder(int number)
 
     MemberName Name(StoreCluster cluster) => new(cluster.Metadata.Name, Number);
 
-    Ticket Held(StoreCluster cluster, Membership? membership) =>
-        Ticket switch
+    BootstrapMode Held(StoreCluster cluster, MemberList? membership) =>
+        BootstrapMode switch
         {
-            TicketKind.Form => Core.Ticket.Form(Name(cluster), World.Namespace),
-            TicketKind.Join when membership is not null => Core.Ticket.Join(membership, World.Namespace),
-            TicketKind.Join => new Ticket(TicketKind.Join, "unread"),
-            _ => Core.Ticket.Sealed(Name(cluster), World.Namespace),
+            BootstrapKind.Form => Core.BootstrapMode.Form(Name(cluster), World.Namespace),
+            BootstrapKind.Join when membership is not null => Core.BootstrapMode.Join(membership, World.Namespace),
+            BootstrapKind.Join => new BootstrapMode(BootstrapKind.Join, "unread"),
+            _ => Core.BootstrapMode.Sealed(Name(cluster), World.Namespace),
         };
 }

@@ -146,7 +146,7 @@ sealed class World
     {
         var cluster = Cluster();
         var listed = members.Values.Where(member => member.IsListed).Select(member => member.Listed(name)).ToList();
-        var membership = quorum && listed.Count > 0 ? new Membership("cafe", listed) : null;
+        var membership = quorum && listed.Count > 0 ? new MemberList("cafe", listed) : null;
         var token = status?.ClusterToken ?? "token";
         var view = new ClusterView
         {
@@ -205,7 +205,7 @@ sealed class World
         return SpecValidation.Check(cluster) is null
             ? view with
             {
-                Trial = new PodTrial(Rollback.Render(view), Refusal: null, Now),
+                Trial = new PodDryRun(Rollback.Render(view), Refusal: null, Now),
             }
             : view;
     }

@@ -53,7 +53,7 @@ static class ReportCommand
             yield return ($"{file}.previous.log", await TextAsync(from, ["logs", pods, "--previous", .. LogFlags]));
         }
 
-        bool IsOwn(JsonNode? reference) => OwnNames.Contains(name, (string?)reference?["name"] ?? "");
+        bool IsOwn(JsonNode? reference) => ReservedNames.Contains(name, (string?)reference?["name"] ?? "");
     }
 
     static async Task<string> JsonAsync(Kubectl kubectl, Func<JsonNode, bool> wanted, params string[] what)

@@ -7,7 +7,7 @@ namespace Operator.Controller;
 static class CertificateSecretMaker
 {
     /// <summary>A new authority, alone or beside the one that it is to replace.</summary>
-    public static V1Secret Authority(ClusterView view, Step.MintAuthority mint)
+    public static V1Secret Authority(ClusterView view, Step.CreateCA mint)
     {
         var name = $"{view.Namespace}/{view.Name} {mint.Side.Word()} CA";
         var made = CertificateSigner.Authority(name, Lifetime.OfAuthority(view.Spec, mint.Side), view.ObservedAt);
@@ -16,7 +16,7 @@ static class CertificateSecretMaker
             {
                 Next = made,
             }
-            : new Authority(made, Next: null, Previous: null);
+            : new CertificateAuthority(made, Next: null, Previous: null);
         return authority.Secret(view.Cluster, mint.Side, mint.Version);
     }
 

@@ -68,11 +68,14 @@ sealed class CertificateSecrets(KubeApi api)
         if (answer.Error is { } error)
             return Refused(view, error);
         // Taken for missing, it would be made anew.
-        if (answer.Value!.Unreadable.FirstOrDefault(flaw => OwnNames.Contains(view.Name, flaw.Key.Name)) is { } flaw)
+        if (
+            answer.Value!.Unreadable.FirstOrDefault(flaw => ReservedNames.Contains(view.Name, flaw.Key.Name)) is
+            { } flaw
+        )
             return view with { SecretsRefused = $"Secret {flaw.Key.Name}: {flaw.Why}" };
         // They stay in memory until the next pass, and anybody may have given the label to others.
-        var read = answer.Value.Items.Where(secret => OwnNames.Contains(view.Name, secret.Metadata.Name)).ToList();
-        foreach (var name in GivenCertificates.Names(view.Spec))
+        var read = answer.Value.Items.Where(secret => ReservedNames.Contains(view.Name, secret.Metadata.Name)).ToList();
+        foreach (var name in ProvidedCertificates.Names(view.Spec))
         {
             var one = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
             if (one.Error is { NotFound: false } refused)

@@ -18,7 +18,7 @@ sealed class HandshakeProbe(MemberDialer dial)
     )
     {
         var found = new Dictionary<(MemberName, TlsSide), Handshake>();
-        foreach (var group in WantedHandshake.Of(view).GroupBy(wanted => (wanted.Side, wanted.ByNext)).ToList())
+        foreach (var group in HandshakeRequest.Of(view).GroupBy(wanted => (wanted.Side, wanted.ByNext)).ToList())
         {
             if (Show(view, group.Key.Side, group.Key.ByNext) is not { } trust)
                 continue;
@@ -45,7 +45,7 @@ sealed class HandshakeProbe(MemberDialer dial)
         if (!byNext)
             return ShowGiven(view, side);
         if (
-            Authority.Read(view.Secret(CertificateNames.Authority(view.Name, side)))
+            CertificateAuthority.Read(view.Secret(CertificateNames.Authority(view.Name, side)))
             is not { Next: { } signer } authority
         )
             return null;
@@ -71,7 +71,7 @@ sealed class HandshakeProbe(MemberDialer dial)
     /// <summary>Null when there is nobody, or the operator could not trust who answered.</summary>
     async Task<Handshake?> ShakeAsync(
         ClusterView view,
-        WantedHandshake wanted,
+        HandshakeRequest wanted,
         MemberTrust trust,
         CancellationToken cancellation
     )

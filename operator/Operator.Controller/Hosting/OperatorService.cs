@@ -137,7 +137,9 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
                 options.DefaultImage,
                 time,
                 options.Platform,
-                options.NetworkPolicies ? new Neighbours(options.OwnNamespace, options.MonitoringNamespaces) : null
+                options.NetworkPolicies
+                    ? new NetworkPolicyPeers(options.OwnNamespace, options.MonitoringNamespaces)
+                    : null
             ),
             new Executor(
                 api,

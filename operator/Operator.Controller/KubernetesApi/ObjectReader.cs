@@ -88,7 +88,7 @@ static class ObjectReader
             ResourceVersion = all.ResourceVersion,
             CreationTimestamp = all.CreationTimestamp,
             DeletionTimestamp = all.DeletionTimestamp,
-            Labels = Labels.IsBroughtBack(all) ? Labels.BroughtBack : null,
+            Labels = Labels.IsRestoredByVelero(all) ? Labels.BroughtBack : null,
             Annotations = all
                 .Annotations?.Where(pair =>
                     Annotations.Requests.Contains(pair.Key) && pair.Value?.Length <= RequestMost

@@ -59,10 +59,10 @@ sealed class AgentClient(MemberDialer dial)
     }
 
     /// <summary>Of the member that copies an etcd; null when nobody does, or it does not answer.</summary>
-    public async Task<EtcdCopy?> EtcdCopyAsync(IReadOnlyList<V1Pod> pods, CancellationToken cancellation) =>
-        pods.FirstOrDefault(pod => EtcdCopyContainer.StatusOf(pod) is { State.Running: not null })
+    public async Task<MigrationProgress?> EtcdCopyAsync(IReadOnlyList<V1Pod> pods, CancellationToken cancellation) =>
+        pods.FirstOrDefault(pod => MigrationContainer.StatusOf(pod) is { State.Running: not null })
             is { Status.PodIP: { Length: > 0 } ip }
-            ? (await StatusAsync(ip, AgentJson.Default.EtcdCopy, cancellation))?.Bounded()
+            ? (await StatusAsync(ip, AgentJson.Default.MigrationProgress, cancellation))?.Bounded()
             : null;
 
     /// <summary>For a full backup that is newer than the one named.</summary>
@@ -149,5 +149,5 @@ sealed class AgentClient(MemberDialer dial)
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(AgentReport))]
-[JsonSerializable(typeof(EtcdCopy))]
+[JsonSerializable(typeof(MigrationProgress))]
 sealed partial class AgentJson : JsonSerializerContext;

@@ -67,7 +67,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
             view.Spec.Issuer(TlsSide.Client).Provided is { } refs
             && view.Given.GetValueOrDefault(refs.Member.Name) is { } members
                 ? OwnedSecret.Text(members, CertificateSecret.AuthorityEntry)
-                : Authority.Read(view.Secret(CertificateNames.Authority(view.Name, TlsSide.Client)))?.Bundle;
+                : CertificateAuthority.Read(view.Secret(CertificateNames.Authority(view.Name, TlsSide.Client)))?.Bundle;
         var authorities = $"{OwnedSecret.Text(secret!, CertificateSecret.AuthorityEntry)}\n{more}";
         var made = MemberTrust.Fingerprint(shown.Pem, key, authorities);
         var cluster = new ObjectKey(view.Namespace, view.Name);
@@ -132,7 +132,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
 
     /// <summary>The member list; null when the member does not tell it.</summary>
     /// <param name="linearizable">Whether a quorum has to vouch for it; else it is what the member last heard.</param>
-    public async Task<Membership?> ListAsync(
+    public async Task<MemberList?> ListAsync(
         MemberEndpoint address,
         string? token,
         string cluster,
@@ -148,9 +148,9 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
                     Options(Patience, token, cancellation)
                 );
             // No cluster has as many: who says so is a tenant's own program, and each would cost a pass its time.
-            if (list.Members.Count > Membership.MembersMost || list.CalculateSize() > ListBytesMost)
+            if (list.Members.Count > MemberList.MaxMembers || list.CalculateSize() > ListBytesMost)
                 return null;
-            return new Membership(
+            return new MemberList(
                 list.Header.ClusterId.ToString("x"),
                 [.. list.Members.Select(member => Read(cluster, member))]
             );

@@ -66,14 +66,14 @@ sealed class UserClient(MemberClient members)
     }
 
     /// <summary>
-    /// Whether the member lets users with <see cref="OwnLogin.BackupRole"/> take copies; null when it does not say.
+    /// Whether the member lets users with <see cref="SystemUser.BackupRole"/> take copies; null when it does not say.
     /// </summary>
     public async Task<bool?> KnowsBackupRoleAsync(MemberEndpoint address, string token, CancellationToken cancellation)
     {
         var (client, options) = members.Backups(address, token, cancellation);
         try
         {
-            return (await client.RoleAsync(new RoleRequest(), options)).Name == OwnLogin.BackupRole;
+            return (await client.RoleAsync(new RoleRequest(), options)).Name == SystemUser.BackupRole;
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
@@ -117,7 +117,7 @@ sealed class UserClient(MemberClient members)
                 if (!await IgnoringAsync(Exists, client.UserAddAsync(Adding(account), options)) && password is not null)
                     await client.UserChangePasswordAsync(new() { Name = user, Password = password }, options);
                 await client.UserGrantRoleAsync(new() { User = user, Role = role }, options);
-                if (role != OwnLogin.RootRole)
+                if (role != SystemUser.RootRole)
                     await IgnoringAsync(NotGranted, client.UserRevokeRoleAsync(RevokingRoot(user), options));
             },
             cancellation
@@ -215,7 +215,7 @@ sealed class UserClient(MemberClient members)
             Options = new() { NoPassword = account.Password is null },
         };
 
-    static AuthUserRevokeRoleRequest RevokingRoot(string user) => new() { Name = user, Role = OwnLogin.RootRole };
+    static AuthUserRevokeRoleRequest RevokingRoot(string user) => new() { Name = user, Role = SystemUser.RootRole };
 
     /// <returns>False if the store returned this error, which means that there was nothing to change.</returns>
     static async Task<bool> IgnoringAsync<T>(string error, AsyncUnaryCall<T> call)

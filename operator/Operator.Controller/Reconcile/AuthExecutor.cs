@@ -39,7 +39,7 @@ sealed class AuthExecutor(
         {
             Step.EnableAuth => await users.EnableAsync(
                 address,
-                [new(UserClient.Root, root, OwnLogin.RootRole), OperatorAccount(login), .. Client(view)],
+                [new(UserClient.Root, root, SystemUser.RootRole), OperatorAccount(login), .. Client(view)],
                 cancellation
             ),
             Step.GiveClientRole => await users.KeepAsync(address, token, Client(view).Single(), cancellation),
@@ -50,10 +50,10 @@ sealed class AuthExecutor(
         };
     }
 
-    static Account OperatorAccount(string password) => new(OwnLogin.Operator.User, password, OwnLogin.RootRole);
+    static Account OperatorAccount(string password) => new(SystemUser.Operator.User, password, SystemUser.RootRole);
 
     static IEnumerable<Account> Client(ClusterView view) =>
-        MemberAuth.ClientUser(view.Cluster) is { } user ? [new(user, Password: null, OwnLogin.ReadWriteRole)] : [];
+        MemberAuth.ClientUser(view.Cluster) is { } user ? [new(user, Password: null, SystemUser.ReadWriteRole)] : [];
 
     /// <summary>Two leaders at once, for the moment until one of them learns that it leads no more:
     ///   1. authentication is wanted no more; the one that knows turns it off, and takes its note out of status last;
@@ -68,7 +68,7 @@ sealed class AuthExecutor(
             || cluster.Status?.Auth is null;
     }
 
-    async Task<string?> CreateLoginAsync(ClusterView view, OwnLogin login, CancellationToken cancellation)
+    async Task<string?> CreateLoginAsync(ClusterView view, SystemUser login, CancellationToken cancellation)
     {
         var answer = await api.CreateAsync(
             login.Build(view.Cluster, RandomNumberGenerator.GetHexString(32, lowercase: true)),
@@ -87,8 +87,8 @@ sealed class AuthExecutor(
     )
     {
         if ((await observer.ReadSecretsAsync(view, cancellation))?.Operator.Password is not { } password)
-            return $"Secret {OwnLogin.Operator.SecretOf(view.Name)} is gone";
-        if (await users.SetPasswordAsync(address, token, OwnLogin.Operator.User, password, cancellation) is { } error)
+            return $"Secret {SystemUser.Operator.SecretOf(view.Name)} is gone";
+        if (await users.SetPasswordAsync(address, token, SystemUser.Operator.User, password, cancellation) is { } error)
             return error;
         tokens.Forget(ObjectCache<StoreCluster>.KeyOf(view.Cluster));
         return null;
@@ -104,7 +104,7 @@ sealed class AuthExecutor(
             ? await users.KeepAsync(
                 address,
                 token,
-                new(OwnLogin.Agents.User, password, OwnLogin.BackupRole),
+                new(SystemUser.Agents.User, password, SystemUser.BackupRole),
                 cancellation
             )
             : "the Secret with the agents' password is gone";

@@ -20,24 +20,24 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
         return new AuthSecrets(
             root,
             password,
-            await ReadLoginAsync(view, OwnLogin.Operator, cancellation),
+            await ReadLoginAsync(view, SystemUser.Operator, cancellation),
             // It is made after the note in status.
             cluster.Status?.Auth
                 is null
                 ? new LoginSecret(null, null, null)
-                : await ReadLoginAsync(view, OwnLogin.Agents, cancellation)
+                : await ReadLoginAsync(view, SystemUser.Agents, cancellation)
         );
     }
 
-    async Task<LoginSecret> ReadLoginAsync(ClusterView view, OwnLogin login, CancellationToken cancellation)
+    async Task<LoginSecret> ReadLoginAsync(ClusterView view, SystemUser login, CancellationToken cancellation)
     {
         var answer = await ReadAsync(view.Cluster, login.SecretOf(view.Name), cancellation);
         if (answer.Error is { } error)
             return new(null, null, error.NotFound ? null : error.ToString());
         var secret = answer.Value!;
         // Somebody may have made it beforehand, with a password that would become that of the operator's user.
-        return view.Owns(secret) || FormerData.IsOrphan(view, secret)
-            ? new(secret.Metadata.Uid, OwnedSecret.Text(secret, OwnLogin.Key), null) { Secret = secret }
+        return view.Owns(secret) || RetainedData.IsOrphan(view, secret)
+            ? new(secret.Metadata.Uid, OwnedSecret.Text(secret, SystemUser.Key), null) { Secret = secret }
             : new(
                 null,
                 null,
@@ -62,7 +62,7 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
         foreach (
             var (user, name, password) in new[]
             {
-                (LoginUser.Operator, OwnLogin.Operator.User, secrets.Operator.Password),
+                (LoginUser.Operator, SystemUser.Operator.User, secrets.Operator.Password),
                 (LoginUser.Root, UserClient.Root, secrets.RootPassword),
             }
         )
@@ -96,7 +96,7 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
 
     /// <param name="view">With what members say of themselves.</param>
     /// <param name="asked">The likeliest to answer first.</param>
-    public async Task<AuthView> ViewAsync(
+    public async Task<AuthObservation> ViewAsync(
         ClusterView view,
         AuthSecrets secrets,
         IReadOnlyList<(MemberName Name, MemberEndpoint Address)> asked,
@@ -107,7 +107,7 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
         var answers = await Task.WhenAll(
             asked.Select(async member => (member.Name, IsOn: await users.IsEnabledAsync(member.Address, cancellation)))
         );
-        var auth = AuthView.Of(
+        var auth = AuthObservation.Of(
             view,
             answers
                 .Where(answer => answer.IsOn is not null)
@@ -136,21 +136,21 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
                 && addresses is [var first, ..]
                 && MemberAuth.ClientUser(cluster) is { } client
                 && (await users.RolesAsync(first, login.Value.Token, client, cancellation))?.Contains(
-                    OwnLogin.ReadWriteRole
+                    SystemUser.ReadWriteRole
                 ) == false,
             Agents = await ViewAgentsAsync(cluster, secrets.Agents, isOn ? believed : [], cancellation),
         };
     }
 
     /// <summary>Each member is asked whether it knows the role: its own agent logs in there.</summary>
-    async Task<AgentsAccess> ViewAgentsAsync(
+    async Task<AgentAccess> ViewAgentsAsync(
         StoreCluster cluster,
         LoginSecret secret,
         IReadOnlyList<(MemberName Name, MemberEndpoint Address)> asked,
         CancellationToken cancellation
     )
     {
-        var access = new AgentsAccess { SecretUid = secret.Uid, SecretUnread = secret.Unread };
+        var access = new AgentAccess { SecretUid = secret.Uid, SecretUnread = secret.Unread };
         if (
             cluster.Spec.Backup is null
             || secret.Password is not { } password
@@ -185,10 +185,10 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
     {
         foreach (var address in addresses)
         {
-            var (token, refused) = await users.LogInAsync(address, OwnLogin.Agents.User, password, cancellation);
+            var (token, refused) = await users.LogInAsync(address, SystemUser.Agents.User, password, cancellation);
             if (token is not null)
-                return await users.RolesAsync(address, token, OwnLogin.Agents.User, cancellation) is { } roles
-                    ? roles.Contains(OwnLogin.BackupRole) && !roles.Contains(OwnLogin.RootRole)
+                return await users.RolesAsync(address, token, SystemUser.Agents.User, cancellation) is { } roles
+                    ? roles.Contains(SystemUser.BackupRole) && !roles.Contains(SystemUser.RootRole)
                     : null;
             if (refused)
                 return false;
@@ -249,7 +249,7 @@ sealed record AuthSecrets(RootSecret? Root, string? RootPassword, LoginSecret Op
     public override string ToString() => $"{Root?.Version}, {Operator}, {Agents}";
 }
 
-/// <summary>The Secret of an <see cref="OwnLogin"/>.</summary>
+/// <summary>The Secret of an <see cref="SystemUser"/>.</summary>
 /// <param name="Uid">Null when it does not exist.</param>
 /// <param name="Unread">Why it could not be read; null when it was, or does not exist.</param>
 sealed record LoginSecret(string? Uid, string? Password, string? Unread)

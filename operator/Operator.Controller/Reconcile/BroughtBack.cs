@@ -12,5 +12,5 @@ static class BroughtBack
     public static readonly TimeSpan LooksAgain = TimeSpan.FromSeconds(10);
 
     public static bool AwaitsStatus(V1ObjectMeta metadata, string? phase, DateTimeOffset now) =>
-        phase is null && Labels.IsBroughtBack(metadata) && now.UtcDateTime - metadata.CreationTimestamp < Patience;
+        phase is null && Labels.IsRestoredByVelero(metadata) && now.UtcDateTime - metadata.CreationTimestamp < Patience;
 }

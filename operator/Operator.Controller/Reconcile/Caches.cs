@@ -49,7 +49,7 @@ sealed class Caches
     }
 
     /// <summary>By StoreCluster.</summary>
-    public ConcurrentDictionary<ObjectKey, PodTrial> Trials { get; } = new();
+    public ConcurrentDictionary<ObjectKey, PodDryRun> Trials { get; } = new();
 
     /// <summary>By StoreCluster: when Kubernetes last said that it would take one more volume claim.</summary>
     public ConcurrentDictionary<ObjectKey, DateTime> AcceptedVolumes { get; } = new();
@@ -98,7 +98,7 @@ sealed class Caches
                 .Concat(Services.UnreadableOf(cluster))
                 .Concat(Budgets.UnreadableOf(cluster))
                 .Concat(NetworkPolicies.UnreadableOf(cluster))
-                .Where(flaw => OwnNames.Contains(cluster.Name, flaw.Key.Name))
+                .Where(flaw => ReservedNames.Contains(cluster.Name, flaw.Key.Name))
                 .Select(flaw => $"{flaw.Kind} {flaw.Key.Name} cannot be read: {flaw.Why}")
                 .Concat(
                     reflectors

@@ -17,16 +17,12 @@ sealed class CertificateExecutor(KubeApi api, Caches caches)
     ) =>
         step switch
         {
-            Step.MintAuthority { Version: null } mint => await CreateAsync(
+            Step.CreateCA { Version: null } mint => await CreateAsync(
                 view,
                 CertificateSecretMaker.Authority(view, mint),
                 cancellation
             ),
-            Step.MintAuthority mint => await ApplyAsync(
-                view,
-                CertificateSecretMaker.Authority(view, mint),
-                cancellation
-            ),
+            Step.CreateCA mint => await ApplyAsync(view, CertificateSecretMaker.Authority(view, mint), cancellation),
             Step.IssueCertificate issue => await ApplyAsync(
                 view,
                 CertificateSecretMaker.Leaf(view, issue),

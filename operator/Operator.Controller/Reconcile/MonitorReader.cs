@@ -38,7 +38,7 @@ sealed class MonitorReader(KubeApi api)
                 // One that has lost its owner gets it back when it is applied.
                 Monitor = answer.Value!.Items.FirstOrDefault(item =>
                     item.Metadata.Name == Names.Monitor(view.Name)
-                    && (view.Owns(item) || FormerData.IsOrphan(view, item))
+                    && (view.Owns(item) || RetainedData.IsOrphan(view, item))
                 ),
             };
     }

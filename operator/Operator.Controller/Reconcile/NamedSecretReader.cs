@@ -19,7 +19,7 @@ sealed class NamedSecretReader(KubeApi api)
         if (view.Formed)
             return view with { IsBackupKeyGone = await IsKeyGoneAsync(view, cancellation) };
         var there = new Dictionary<string, V1Secret>(StringComparer.Ordinal);
-        foreach (var name in NamedSecrets.Of(view.Spec))
+        foreach (var name in ReferencedSecrets.Of(view.Spec))
         {
             var answer = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
             if (answer.Error is { NotFound: false })
@@ -32,9 +32,9 @@ sealed class NamedSecretReader(KubeApi api)
         return view with
         {
             BackupSecrets = view.Spec.Backup is { } backup
-                ? NamedSecrets.OfBackup(backup, view.Namespace, there, restored)
+                ? ReferencedSecrets.OfBackup(backup, view.Namespace, there, restored)
                 : [],
-            PullSecret = NamedSecrets.OfImages(view.Spec, view.Namespace, there),
+            PullSecret = ReferencedSecrets.OfImages(view.Spec, view.Namespace, there),
         };
     }
 

@@ -112,7 +112,7 @@ sealed class ObjectExecutor(KubeApi api, Caches caches, EventRecorder events)
                 ? new(Reason.PodRejected, $"{kept} ({ContainerResources.Advice(attempt.Pod.Spec)}): {error.Message}")
             : shortfall is not null ? new(Reason.QuotaExceeded, $"{kept}: {shortfall}")
             : null;
-        caches.Trials[ObjectWriter.Key(view, view.Name)] = new PodTrial(attempt.Template, refusal, view.ObservedAt)
+        caches.Trials[ObjectWriter.Key(view, view.Name)] = new PodDryRun(attempt.Template, refusal, view.ObservedAt)
         {
             Replaces = limiting.Count > 0 ? attempt.Old.Uid() : null,
         };

@@ -48,7 +48,7 @@ sealed class ObjectWriter(KubeApi api)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         (var found, there.Metadata.Labels) = (there.Metadata.Labels, rendered.Metadata.Labels);
-        var isOurs = view.Owns(there) || FormerData.IsOrphan(view, there) || SecretRetention.IsReleased(view, there);
+        var isOurs = view.Owns(there) || RetainedData.IsOrphan(view, there) || SecretRetention.IsReleased(view, there);
         there.Metadata.Labels = found;
         return isOurs;
     }

@@ -15,7 +15,7 @@ sealed class Observer(
     string defaultImage,
     TimeProvider time,
     PlatformPolicy platform,
-    Neighbours? neighbours = null
+    NetworkPolicyPeers? neighbours = null
 )
 {
     readonly CertificateSecrets secrets = new(api);
@@ -55,7 +55,7 @@ sealed class Observer(
                 Services = caches.Services.OwnedBy(key),
                 Budgets = caches.Budgets.OwnedBy(key),
                 NetworkPolicies = caches.NetworkPolicies.OwnedBy(key),
-                Neighbours = neighbours,
+                NetworkPolicyPeers = neighbours,
                 Platform = platform,
                 Unreadable = caches.UnreadableOf(key),
                 RestoreBackup = cluster.Spec.Bootstrap?.Restore?.Backup is { } backup
@@ -139,7 +139,7 @@ sealed class Observer(
             [.. claims.Where(claim => Labels.AreOn(claim.Metadata, key.Name))],
             [
                 .. claims.Where(claim =>
-                    !Labels.AreOn(claim.Metadata, key.Name) && OwnNames.Contains(key.Name, claim.Metadata.Name)
+                    !Labels.AreOn(claim.Metadata, key.Name) && ReservedNames.Contains(key.Name, claim.Metadata.Name)
                 ),
             ]
         );
@@ -158,7 +158,7 @@ sealed class Observer(
             .Union(cluster.Status?.Members?.Select(member => member.Name) ?? [])
             .Select(name => MemberName.Parse(key.Name, name))
             .OfType<MemberName>()
-            .Take(Membership.MembersMost);
+            .Take(MemberList.MaxMembers);
         var unlabelled = new List<V1PersistentVolumeClaim>();
         foreach (var member in members)
         {
@@ -177,7 +177,7 @@ sealed class Observer(
         var running = caches
             .StatefulSets.OwnedBy(cluster)
             .Where(set => set.Spec.Replicas != 0 && MemberName.Parse(cluster.Name, set.Metadata.Name) is not null)
-            .Take(Membership.MembersMost);
+            .Take(MemberList.MaxMembers);
         var unlabelled = new List<V1Pod>();
         foreach (var set in running)
         {
@@ -280,7 +280,7 @@ sealed class Observer(
 
     /// <summary>What most voters say; where as many say something else, what the leader says. They differ only when one
     /// of them lies. Learners give no list.</summary>
-    async Task<(Membership?, IReadOnlyDictionary<MemberName, Membership?> Dissenting)> ReadMembershipAsync(
+    async Task<(MemberList?, IReadOnlyDictionary<MemberName, MemberList?> Dissenting)> ReadMembershipAsync(
         StoreCluster cluster,
         IReadOnlyList<MemberAnswer> able,
         CancellationToken cancellation

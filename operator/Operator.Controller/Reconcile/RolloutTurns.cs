@@ -2,7 +2,7 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Whose turn it is to take up what a new operator brings (<see cref="Rollout"/>). It is forgotten with the
+/// <summary>Whose turn it is to take up what a new operator brings (<see cref="RolloutThrottle"/>). It is forgotten with the
 /// process: who has begun goes on, and as many more may begin.</summary>
 /// <remarks>
 /// A cluster that is not done in time is late. It goes on, and nobody waits for it, because its members may never get

@@ -35,7 +35,7 @@ sealed class StoreBackupController(
         var reports = await agents.AllAsync(key, pods, cancellation);
         var now = time.GetUtcNow().UtcDateTime;
         var run = BackupRun.Decide(entity, cluster, reports, now, refusals.GetValueOrDefault(own));
-        run = run with { Status = Outcome.Report(entity, run.Status, now) };
+        run = run with { Status = JobConditions.Report(entity, run.Status, now) };
         if (run.Status != entity.Status)
         {
             if (

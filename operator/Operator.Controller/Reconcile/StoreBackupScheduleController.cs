@@ -56,7 +56,7 @@ sealed class StoreBackupScheduleController(
                 { } unwritten
             )
                 return unwritten;
-            foreach (var news in ScheduleNews.Of(entity, status, mine))
+            foreach (var news in ScheduleEvent.Of(entity, status, mine))
                 Tell(entity, news);
         }
 
@@ -100,7 +100,7 @@ sealed class StoreBackupScheduleController(
         return null;
     }
 
-    void Tell(StoreBackupSchedule schedule, ScheduleNews news)
+    void Tell(StoreBackupSchedule schedule, ScheduleEvent news)
     {
         events.Record(schedule, news.Reason, news.Note);
     }

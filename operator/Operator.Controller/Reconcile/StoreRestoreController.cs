@@ -35,7 +35,7 @@ sealed class StoreRestoreController(
             new ObjectKey(entity.Metadata.NamespaceProperty, entity.Spec.Cluster)
         );
         var pods = caches.MembersPods(key);
-        var around = new RestoreSurroundings(
+        var around = new RestoreContext(
             caches.Clusters.Get(key),
             entity.Spec.Backup is { } named ? caches.Backups.Get(new ObjectKey(key.Namespace, named)) : null,
             OtherOf(entity),
@@ -46,7 +46,7 @@ sealed class StoreRestoreController(
         };
         var now = time.GetUtcNow().UtcDateTime;
         var run = RestoreRun.Decide(entity, around, now);
-        run = run with { Status = Outcome.Report(entity, run.Status, around.Cluster, now) };
+        run = run with { Status = JobConditions.Report(entity, run.Status, around.Cluster, now) };
         if (run.Status != entity.Status)
         {
             if (

@@ -10,16 +10,19 @@ sealed class VolumeHomes(KubeApi api)
 {
     static readonly TimeSpan AskAgain = TimeSpan.FromSeconds(10);
 
-    sealed record Look(DateTime At, VolumeHome Home);
+    sealed record Look(DateTime At, VolumeNodeAffinity Home);
 
     /// <summary>By cluster and volume claim.</summary>
     readonly ConcurrentDictionary<ObjectKey, IReadOnlyDictionary<string, Look>> looks = new();
 
-    public async Task<IReadOnlyDictionary<string, VolumeHome>> OfAsync(ClusterView view, CancellationToken cancellation)
+    public async Task<IReadOnlyDictionary<string, VolumeNodeAffinity>> OfAsync(
+        ClusterView view,
+        CancellationToken cancellation
+    )
     {
         var key = new ObjectKey(view.Namespace, view.Name);
         var (before, now) = (looks.GetValueOrDefault(key), new Dictionary<string, Look>(StringComparer.Ordinal));
-        foreach (var claim in view.Claims.Where(claim => Loss.IsHomeInDoubt(view, claim)))
+        foreach (var claim in view.Claims.Where(claim => MemberLoss.NeedsNodeAffinity(view, claim)))
         {
             var last = before?.GetValueOrDefault(claim.Metadata.Name);
             now[claim.Metadata.Name] =
@@ -37,23 +40,23 @@ sealed class VolumeHomes(KubeApi api)
 
     public void Forget(ObjectKey cluster) => looks.TryRemove(cluster, out _);
 
-    async Task<VolumeHome> AskAsync(string name, CancellationToken cancellation)
+    async Task<VolumeNodeAffinity> AskAsync(string name, CancellationToken cancellation)
     {
         var volume = await api.GetClusterWideAsync<V1PersistentVolume>(name, cancellation);
         if (volume.Error is { } unread)
-            return new VolumeHome.Unknown($"PersistentVolume {name} cannot be read: {unread}");
-        var queries = VolumeHome.Queries(volume.Value!);
+            return new VolumeNodeAffinity.Unknown($"PersistentVolume {name} cannot be read: {unread}");
+        var queries = VolumeNodeAffinity.Queries(volume.Value!);
         if (queries.Count == 0)
-            return new VolumeHome.There();
+            return new VolumeNodeAffinity.There();
         var nodes = new List<V1Node>();
         foreach (var (labels, fields) in queries)
         {
             var answer = await api.ListAsync<V1Node>(@namespace: null, labels, fields, cancellation);
             if (answer.Error is { } error)
-                return new VolumeHome.Unknown($"the nodes cannot be read: {error}");
+                return new VolumeNodeAffinity.Unknown($"the nodes cannot be read: {error}");
             nodes.AddRange(answer.Value!.Items);
         }
 
-        return VolumeHome.Of(volume.Value!, nodes);
+        return VolumeNodeAffinity.Of(volume.Value!, nodes);
     }
 }

@@ -3,7 +3,7 @@ using k8s.Models;
 namespace Operator.Core;
 
 /// <summary>CEL rules for the parts of a pod that the operator depends on. Kubernetes validates everything else when
-/// the pod is created; <see cref="PodTrial"/> asks it before a member is stopped.</summary>
+/// the pod is created; <see cref="PodDryRun"/> asks it before a member is stopped.</summary>
 static class PodTemplateRules
 {
     /// <summary>For labels and annotations: excludes the keys by which the operator finds its objects.</summary>
@@ -20,7 +20,7 @@ static class PodTemplateRules
         + "|(backup|restore)-(login|credentials|authority|authorization|volume|key))$";
 
     const string Containers = $"['{MemberStatefulSet.Store}', '{AgentContainer.Name}']",
-        InitContainers = $"['{RestoreContainer.Name}', '{EtcdCopyContainer.Name}']",
+        InitContainers = $"['{RestoreContainer.Name}', '{MigrationContainer.Name}']",
         IsAdded = $"!(self.name in {Containers} || self.name in {InitContainers})";
 
     static readonly string OwnPorts =

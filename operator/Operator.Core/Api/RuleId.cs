@@ -54,6 +54,6 @@ public enum RuleId
     Token,
     TransferLeader,
     UnboundClaims,
-    Unwedge,
+    RestartStuckPod,
     Validate,
 }

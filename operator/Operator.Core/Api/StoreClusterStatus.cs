@@ -154,10 +154,10 @@ public sealed record StoreClusterStatus
 
     /// <summary>A tenant may have written thousands of members, and each would cost a pass its time.</summary>
     public StoreClusterStatus Bounded() =>
-        Members is { Count: > Membership.MembersMost }
+        Members is { Count: > MemberList.MaxMembers }
             ? this with
             {
-                Members = [.. Members.Take(Membership.MembersMost)],
+                Members = [.. Members.Take(MemberList.MaxMembers)],
             }
             : this;
 

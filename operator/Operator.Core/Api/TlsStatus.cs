@@ -24,7 +24,7 @@ public sealed record TlsStatus
         side == TlsSide.Client ? this with { ClientRotation = rotation } : this with { PeerRotation = rotation };
 }
 
-/// <summary>See <see cref="AuthorityRotation"/>.</summary>
+/// <summary>See <see cref="CARotation"/>.</summary>
 public sealed record RotationStatus
 {
     public const string Announcing = "Announcing",

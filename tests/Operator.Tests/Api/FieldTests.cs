@@ -172,7 +172,7 @@ public sealed class FieldTests
     public void The_operator_shows_its_own_Secret() =>
         Assert.Equal(
             "b",
-            GivenCertificates.OfOperator(
+            ProvidedCertificates.OfOperator(
                 new ProvidedCertificatesSpec
                 {
                     Member = new LocalReference { Name = "a" },
@@ -236,7 +236,7 @@ public sealed class FieldTests
                             ObservedAt = World.Now,
                             DefaultImage = World.Image,
                         },
-                        new Neighbours("operators", [])
+                        new NetworkPolicyPeers("operators", [])
                     )
                 )
                 .Append(MemberMonitor.Build(cluster))
@@ -246,7 +246,7 @@ public sealed class FieldTests
                         .Select(side =>
                             ManagedCertificates.Build(
                                 cluster,
-                                new WantedCertificate(side, "a", "a", ["a"], Member: null)
+                                new DesiredCertificate(side, "a", "a", ["a"], Member: null)
                             )
                         )
                 )

@@ -106,7 +106,7 @@ public sealed class HealthTests
             Metadata = new V1ObjectMeta { Generation = 1 },
             Spec = new StoreBackupSpec { ClusterRef = new() { Name = "orders" } },
         };
-        var status = Outcome.Report(backup, new StoreBackupStatus { Phase = phase }, World.Now);
+        var status = JobConditions.Report(backup, new StoreBackupStatus { Phase = phase }, World.Now);
         Assert.Equal((argo, kstatus), Read(backup with { Status = status }));
     }
 
@@ -142,7 +142,7 @@ public sealed class HealthTests
         }
 
         foreach (var now in new[] { World.Now.AddMinutes(2), World.Now.AddMinutes(10) })
-            restore = restore with { Status = Outcome.Report(restore, restore.Status!, cluster, now) };
+            restore = restore with { Status = JobConditions.Report(restore, restore.Status!, cluster, now) };
         Assert.Equal((argo, kstatus), Read(restore));
     }
 
@@ -182,7 +182,7 @@ public sealed class HealthTests
             .Member(1, member =>
             {
                 member.Starting();
-                (member.IsListed, member.Ticket) = (false, TicketKind.Form);
+                (member.IsListed, member.BootstrapMode) = (false, BootstrapKind.Form);
             });
 
     static World Outdated(World world) => world.Member(2, member => member.PodImage = "localhost/store:old");

@@ -93,7 +93,7 @@ public sealed class SpecValidationTests
         var member = new MemberName("orders", 1);
         var cluster = Read(spec);
         return MemberStatefulSet
-            .Build(cluster, member, Ticket.Sealed(member, "shop"), "token", "store:1")
+            .Build(cluster, member, BootstrapMode.Sealed(member, "shop"), "token", "store:1")
             .Spec.Template.Metadata.Annotations[Annotations.Render];
     }
 

@@ -56,7 +56,7 @@ public sealed partial class RoleTests
 
     static void Live(Action<Simulation> life)
     {
-        using var simulation = new Simulation(neighbours: new Neighbours("store-system", []));
+        using var simulation = new Simulation(neighbours: new NetworkPolicyPeers("store-system", []));
         life(simulation);
         simulation.SendEvents();
     }

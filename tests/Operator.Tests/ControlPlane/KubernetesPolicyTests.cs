@@ -241,13 +241,13 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     static V1StatefulSet Member(InstalledPolicies policies, string spec)
     {
         var member = new MemberName("a", 1);
-        var ticket = Ticket.Form(member, policies.Namespace);
+        var ticket = BootstrapMode.Form(member, policies.Namespace);
         var set = MemberStatefulSet.Build(Cluster(policies, spec), member, ticket, "token", World.Image);
         set.Metadata.OwnerReferences = null;
         return set;
     }
 
-    static V1Pod PodOf(V1StatefulSet set) => PodTrial.Pod(set);
+    static V1Pod PodOf(V1StatefulSet set) => PodDryRun.Pod(set);
 
     /// <summary>A new policy takes effect after a moment.</summary>
     static Task UntilRejectedAsync<T>(KubeApi api, T item)

@@ -52,7 +52,7 @@ public sealed class KubernetesQuotaTests(ControlPlane plane)
         };
         var member = new MemberName(cluster.Metadata.Name, number);
         // The first member's pod, which has the init containers.
-        var ticket = new Ticket(TicketKind.Form, "");
+        var ticket = new BootstrapMode(BootstrapKind.Form, "");
         var pod = MemberStatefulSet.Build(cluster, member, ticket, "token", "localhost/store:dev").Spec.Template.Spec;
         pod.Volumes.Add(
             new()

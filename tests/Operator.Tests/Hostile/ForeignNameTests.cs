@@ -113,7 +113,7 @@ public sealed class ForeignNameTests
         using var simulation = new Simulation();
         simulation.Secret(
             "orders-operator-login",
-            new Dictionary<string, byte[]> { [OwnLogin.Key] = Encoding.UTF8.GetBytes("known to him") }
+            new Dictionary<string, byte[]> { [SystemUser.Key] = Encoding.UTF8.GetBytes("known to him") }
         );
         simulation.Secret("root", "of the tenant");
         simulation.Apply(
@@ -129,7 +129,7 @@ public sealed class ForeignNameTests
         Assert.Contains("was not made for this StoreCluster; delete it", ready.Message, StringComparison.Ordinal);
         simulation.Delete("secrets", "orders-operator-login");
         simulation.RunUntilSettled("orders");
-        Assert.Contains(OwnLogin.Operator.User, simulation.Store.Groups[0].Users.Users.Keys);
+        Assert.Contains(SystemUser.Operator.User, simulation.Store.Groups[0].Users.Users.Keys);
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class ForeignNameTests
                     From = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = "of-all" } },
                 },
             },
-            new RestoreSurroundings(
+            new RestoreContext(
                 new World().Formed(3).Spec(spec => Scenario.BackedUp(spec, "backups")).Cluster(),
                 Named: null,
                 Other: null,

@@ -7,12 +7,12 @@ namespace Operator.Tests;
 /// <summary>O9: who reaches which port of a member.</summary>
 public sealed class MemberNetworkTests
 {
-    static readonly Neighbours Neighbours = new("store-system", []);
+    static readonly NetworkPolicyPeers NetworkPolicyPeers = new("store-system", []);
 
     [Fact]
     public void A_neighbour_reaches_no_port_of_a_cluster_and_everybody_who_has_to_reaches_his()
     {
-        using var simulation = new Simulation(neighbours: Neighbours);
+        using var simulation = new Simulation(neighbours: NetworkPolicyPeers);
         var spec = Scenario.Spec(1).WithClientMode(ClientTlsSpec.Plaintext);
         simulation.Apply("orders", spec);
         simulation.RunUntilSettled("orders");
@@ -75,7 +75,7 @@ public sealed class MemberNetworkTests
                     }
                 )
                 .View(),
-            Neighbours
+            NetworkPolicyPeers
         );
         Assert.Equal(open, policy.Spec.Ingress[^1].FromProperty is null);
     }
@@ -85,7 +85,7 @@ public sealed class MemberNetworkTests
     {
         var network = new NetworkSpec { ClientNamespaces = [new() { Name = "billing" }] };
         var world = new World().Spec(spec => spec.WithClientMode(ClientTlsSpec.Plaintext) with { Network = network });
-        var peer = MemberNetwork.Build(world.View(), Neighbours).Spec.Ingress[^1].FromProperty[^1];
+        var peer = MemberNetwork.Build(world.View(), NetworkPolicyPeers).Spec.Ingress[^1].FromProperty[^1];
         Assert.Equal("billing", Assert.Single(peer.NamespaceSelector.MatchLabels).Value);
     }
 }

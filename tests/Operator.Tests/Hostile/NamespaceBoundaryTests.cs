@@ -151,8 +151,8 @@ public sealed class NamespaceBoundaryTests
         Assert.Equal(isAllowed, limits.Objection(Balanced(name, allowed: null), name) is null);
     }
 
-    static WantedCertificate OfMember(ClusterView view) =>
-        WantedCertificate.OfAll(Diagnosis.Of(view), TlsSide.Client).Single(one => one.Member is not null);
+    static DesiredCertificate OfMember(ClusterView view) =>
+        DesiredCertificate.OfAll(Diagnosis.Of(view), TlsSide.Client).Single(one => one.Member is not null);
 
     /// <summary>One member, whose load balancer has this name or address.</summary>
     static ClusterView Balanced(string address, string? allowed)
@@ -234,11 +234,11 @@ public sealed class NamespaceBoundaryTests
         }
 
         Assert.Empty(
-            WantedCertificate
+            DesiredCertificate
                 .OfAll(Of("a"), TlsSide.Client)
                 .Where(wanted => wanted.Member is null)
                 .Select(wanted => wanted.CommonName)
-                .Intersect(WantedCertificate.OfAll(Of("b"), TlsSide.Client).Select(wanted => wanted.CommonName))
+                .Intersect(DesiredCertificate.OfAll(Of("b"), TlsSide.Client).Select(wanted => wanted.CommonName))
         );
         Assert.Contains(
             "--allowed-peer-issuers",

@@ -37,7 +37,7 @@ public sealed class AuthenticationTests
         simulation.Apply(Cluster, Scenario.BackedUp(Scenario.Asking(Scenario.Spec(1)), "backups"));
         simulation.RunUntilSettled(Cluster);
         Assert.Equal("AuthEnabled", Reason(simulation));
-        Assert.Contains(OwnLogin.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);
+        Assert.Contains(SystemUser.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class AuthenticationTests
     {
         using var simulation = Asking();
         var users = simulation.Store.Groups[0].Users;
-        users.Users.Remove(OwnLogin.Operator.User);
+        users.Users.Remove(SystemUser.Operator.User);
         users.SetPassword("root", "changed by hand");
         simulation.RunUntil(
             () => Reason(simulation) == "LockedOut",
@@ -57,14 +57,14 @@ public sealed class AuthenticationTests
         Assert.InRange(simulation.Writes.Writes.Count - writes, 0, 10);
         simulation.Secret("root", "changed by hand");
         simulation.RunUntilSettled(Cluster);
-        Assert.True(users.Users[OwnLogin.Operator.User].Root);
+        Assert.True(users.Users[SystemUser.Operator.User].Root);
     }
 
     [Fact]
     public void A_lost_Secret_of_the_operator_is_made_anew()
     {
         using var simulation = Asking();
-        simulation.Delete("secrets", OwnLogin.Operator.SecretOf(Cluster));
+        simulation.Delete("secrets", SystemUser.Operator.SecretOf(Cluster));
         simulation.Run(TimeSpan.FromMinutes(1));
         simulation.RunUntilSettled(Cluster);
         Assert.Contains("of the Secret root", WorldState.Of(simulation), StringComparison.Ordinal);
@@ -77,7 +77,7 @@ public sealed class AuthenticationTests
     public void All_Secrets_are_lost_and_nobody_is_locked_out(int seconds)
     {
         using var simulation = Asking();
-        simulation.Delete("secrets", OwnLogin.Operator.SecretOf(Cluster));
+        simulation.Delete("secrets", SystemUser.Operator.SecretOf(Cluster));
         simulation.Delete("secrets", "root");
         simulation.Run(TimeSpan.FromSeconds(seconds));
         simulation.Secret("root", "second");
@@ -108,7 +108,7 @@ public sealed class AuthenticationTests
         simulation.Secret("root", "by hand");
         simulation.Apply(Cluster, Scenario.Asking(Scenario.Spec(1)));
         simulation.RunUntilSettled(Cluster);
-        Assert.True(users.Users[OwnLogin.Operator.User].Root);
+        Assert.True(users.Users[SystemUser.Operator.User].Root);
     }
 
     /// <summary>O16. Somebody may have taken over the member that says so.</summary>
@@ -121,27 +121,27 @@ public sealed class AuthenticationTests
         simulation.Apply(Cluster, Scenario.BackedUp(Scenario.Asking(Scenario.Spec(3)), "backups"));
         simulation.RunUntilSettled(Cluster);
         var users = simulation.Store.Groups[0].Users.Users;
-        Assert.Equal((false, true), (users[OwnLogin.Agents.User].Root, users[OwnLogin.Agents.User].BacksUp));
-        Assert.All(simulation.Store.Processes, process => Assert.Equal(OwnLogin.Agents.User, process.Agent!["user"]));
+        Assert.Equal((false, true), (users[SystemUser.Agents.User].Root, users[SystemUser.Agents.User].BacksUp));
+        Assert.All(simulation.Store.Processes, process => Assert.Equal(SystemUser.Agents.User, process.Agent!["user"]));
 
         var member = simulation.Store.Groups[0].Leader!.Process!;
         member.Pretence = method =>
             method.EndsWith("/Role", StringComparison.Ordinal)
                 ? throw new SimulatedRefusal(12, "unknown service storecluster.backup.Backup")
                 : default(IMessage);
-        simulation.Delete("secrets", OwnLogin.Agents.SecretOf(Cluster));
+        simulation.Delete("secrets", SystemUser.Agents.SecretOf(Cluster));
         simulation.RunUntil(
             () => Reason(simulation) == "BackupRoleUnknown",
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Cluster)
         );
         simulation.Run(TimeSpan.FromMinutes(1));
-        Assert.False(users[OwnLogin.Agents.User].Root);
+        Assert.False(users[SystemUser.Agents.User].Root);
 
         member.Pretence = null;
         simulation.RunUntilSettled(Cluster);
         Assert.Equal("AuthEnabled", Reason(simulation));
-        Assert.Equal((false, true), (users[OwnLogin.Agents.User].Root, users[OwnLogin.Agents.User].BacksUp));
+        Assert.Equal((false, true), (users[SystemUser.Agents.User].Root, users[SystemUser.Agents.User].BacksUp));
     }
 
     [Fact]
@@ -219,7 +219,7 @@ public sealed class AuthenticationTests
         simulation.RunUntilSettled(Cluster);
 
         Assert.Equal(
-            ["root", OwnLogin.Operator.User],
+            ["root", SystemUser.Operator.User],
             users.Users.Where(user => user.Value.Root).Select(user => user.Key)
         );
         Assert.Equal(

@@ -178,7 +178,7 @@ public sealed class DriftTests : IDisposable
         var refusal = new Decision.Decline(Reason.QuotaExceeded, "no room");
         var trial = view.Trial! with { Refusal = refusal, Replaces = members[0].Pod!.Metadata.Uid };
         Assert.All(members, member =>
-            Assert.Same(refusal, PodTrial.Of(view with { Trial = trial }, member, member.Set!))
+            Assert.Same(refusal, PodDryRun.Of(view with { Trial = trial }, member, member.Set!))
         );
     }
 

@@ -55,7 +55,7 @@ public sealed class LostQuorumTests
             Assert.Contains("may hold writes that the cluster lacks", volume.Message, StringComparison.Ordinal)
         );
         Assert.DoesNotContain(
-            Ticket.ForceFlag,
+            BootstrapMode.ForceFlag,
             simulation.Table.Get("pods", Simulation.Key("orders-1-0"))!.ToJsonString(),
             StringComparison.Ordinal
         );
@@ -135,7 +135,7 @@ public sealed class LostQuorumTests
         simulation.Kubernetes.Crashing.Add("orders-1-0");
         string[] lost = ["data-orders-2-0", "data-orders-3-0"];
         simulation.RunUntil(
-            () => lost.All(claim => MarkOf(simulation, claim) == DataMark.Repaired),
+            () => lost.All(claim => MarkOf(simulation, claim) == VolumeIdentity.Repaired),
             TimeSpan.FromMinutes(2),
             () => simulation.Describe(Orders)
         );
@@ -179,7 +179,7 @@ public sealed class LostQuorumTests
                     false,
                     false,
                     false,
-                    DataMark.Repaired
+                    VolumeIdentity.Repaired
                 )
             );
         Assert.NotNull(QuorumLoss.Describe(Diagnosis.Of(world.View())));
@@ -263,7 +263,7 @@ public sealed class LostQuorumTests
             world.Member(number, member => (member.HasSet, member.HasPod, member.Answers) = (false, false, false));
         var view = world.View();
         var store = view.Pods[0].Spec.Containers.Single(container => container.Name == "store");
-        store.Args = [.. store.Args, Ticket.ForceFlag];
+        store.Args = [.. store.Args, BootstrapMode.ForceFlag];
         Assert.Equal(areGivenUp, Planner.Decide(Diagnosis.Of(view)).Step is Step.MarkClaim);
     }
 
@@ -304,7 +304,7 @@ public sealed class LostQuorumTests
                 .Plan()
                 .Step
         );
-        Assert.Equal(("data-orders-2-0", DataMark.Repaired), (mark.Claim, mark.Mark.Removed));
+        Assert.Equal(("data-orders-2-0", VolumeIdentity.Repaired), (mark.Claim, mark.Mark.Removed));
     }
 
     [Fact]

@@ -126,7 +126,7 @@ public sealed class MissingSecretTests
     {
         var backup = WithSecrets().Backup!;
         string Said(BackupKeyReference? restored) =>
-            NamedSecrets
+            ReferencedSecrets
                 .OfBackup(backup, Simulation.Namespace, new Dictionary<string, V1Secret>(), restored)[^1]
                 .Message;
         Assert.Contains("openssl rand", Said(restored: null), StringComparison.Ordinal);

@@ -491,7 +491,7 @@ public sealed class PeopleTests
             .Build(
                 new World().Spec(_ => spec).Cluster(),
                 new MemberName(Orders, 1),
-                Ticket.Form(new MemberName(Orders, 1), World.Namespace),
+                BootstrapMode.Form(new MemberName(Orders, 1), World.Namespace),
                 "token",
                 World.Image
             )
@@ -531,7 +531,7 @@ public sealed class PeopleTests
         var set = MemberStatefulSet.Build(
             new World().Spec(_ => Sized(size)).Cluster(),
             new MemberName(Orders, 1),
-            Ticket.Form(new MemberName(Orders, 1), World.Namespace),
+            BootstrapMode.Form(new MemberName(Orders, 1), World.Namespace),
             "token",
             World.Image
         );

@@ -90,7 +90,7 @@ sealed record PodState(string Image)
     JsonObject? InitContainer()
     {
         if (CopyIp is not null)
-            return Initial(EtcdCopyContainer.Name, ready: false, 0, Running());
+            return Initial(MigrationContainer.Name, ready: false, 0, Running());
         return RestoreWords is null
             ? null
             : Initial(

@@ -193,7 +193,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             // It says when it was taken, which a crash changes.
             simulation.Delete("storebackups", "now");
             Want(simulation, 1, change: Asking);
-            Assert.DoesNotContain(OwnLogin.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);
+            Assert.DoesNotContain(SystemUser.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);
         }),
         new("lost disk under authentication", simulation =>
         {

@@ -143,8 +143,8 @@ static class SimulatedAuth
         users[request.User] = request.Role switch
         {
             "root" => user with { Root = true },
-            OwnLogin.BackupRole => user with { BacksUp = true },
-            OwnLogin.ReadWriteRole => user with { ReadsAndWrites = true },
+            SystemUser.BackupRole => user with { BacksUp = true },
+            SystemUser.ReadWriteRole => user with { ReadsAndWrites = true },
             _ => throw new SimulatedRefusal(FailedPrecondition, "etcdserver: role name not found"),
         };
         return new AuthUserGrantRoleResponse();
@@ -167,8 +167,8 @@ static class SimulatedAuth
     public static IEnumerable<string> RolesOf(SimulatedUsers.User user) =>
         [
             .. user.Root ? ["root"] : Array.Empty<string>(),
-            .. user.BacksUp ? [OwnLogin.BackupRole] : Array.Empty<string>(),
-            .. user.ReadsAndWrites ? [OwnLogin.ReadWriteRole] : Array.Empty<string>(),
+            .. user.BacksUp ? [SystemUser.BackupRole] : Array.Empty<string>(),
+            .. user.ReadsAndWrites ? [SystemUser.ReadWriteRole] : Array.Empty<string>(),
         ];
 }
 

@@ -428,7 +428,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     {
         if (
             (pod["spec"]!["initContainers"] as JsonArray)?.FirstOrDefault(container =>
-                (string)container!["name"]! == EtcdCopyContainer.Name
+                (string)container!["name"]! == MigrationContainer.Name
             )
                 is not { } copy
             || store.DiskOf(claim).Group is not null

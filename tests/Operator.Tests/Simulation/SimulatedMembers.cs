@@ -91,7 +91,7 @@ sealed class SimulatedMembers(
             "/etcdserverpb.Maintenance/MoveLeader" => writes.Write("MoveLeader", () =>
                 Move(process, MoveLeaderRequest.Parser.ParseFrom(body).TargetID)
             ),
-            "/storecluster.backup.Backup/Role" => new RoleResponse { Name = OwnLogin.BackupRole },
+            "/storecluster.backup.Backup/Role" => new RoleResponse { Name = SystemUser.BackupRole },
             _ when method.StartsWith(SimulatedAuth.Service, StringComparison.Ordinal) => Users(process, method, body),
             _ => throw new SimulatedRefusal(12, $"{method} is not simulated"),
         };

@@ -80,7 +80,7 @@ sealed class SimulatedOperator : IDisposable
         TimeProvider time,
         Random? chance,
         PlatformPolicy? platform = null,
-        Neighbours? neighbours = null
+        NetworkPolicyPeers? neighbours = null
     )
     {
         (this.table, this.time, this.chance) = (table, time, chance);

@@ -26,7 +26,7 @@ sealed class Simulation : IDisposable
     readonly Watches watches;
     readonly TimeSpan tick;
     readonly PlatformPolicy? platform;
-    readonly Neighbours? neighbours;
+    readonly NetworkPolicyPeers? neighbours;
 
     /// <param name="tick">How long everybody waits between two turns; a fifth of a second when absent.</param>
     /// <param name="begin">When it begins; some day when absent.</param>
@@ -41,7 +41,7 @@ sealed class Simulation : IDisposable
         DateTimeOffset? begin = null,
         string network = "10.1",
         PlatformPolicy? platform = null,
-        Neighbours? neighbours = null
+        NetworkPolicyPeers? neighbours = null
     )
     {
         (this.platform, this.neighbours) = (platform, neighbours);

@@ -199,7 +199,7 @@ static class WorldState
 
     static void Tell(Simulation simulation, StoreGroup group, IDictionary<string, JsonNode?> state)
     {
-        var thrown = OwnLogin
+        var thrown = SystemUser
             .All.Select(login =>
                 simulation.Table.Get("secrets", Simulation.Key(login.SecretOf(Scenario.Cluster)))?["data"]?["password"]
             )

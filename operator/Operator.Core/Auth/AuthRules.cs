@@ -1,0 +1,147 @@
+namespace Operator.Core;
+
+/// <summary>Turning authentication on and off, and keeping root's password what the Secret says.</summary>
+static class AuthRules
+{
+    /// <summary>Members need the operator's Secret to start (<see cref="MemberAuth"/>), so it precedes them. Before
+    /// that, status records that the operator manages authentication.</summary>
+    public static Decision Prepare(Diagnosis diagnosis) =>
+        diagnosis.View switch
+        {
+            { Spec.WantsAuth: false } or { Auth: null } => Decision.NothingToDo,
+            { Auth.LoginSecretUnread: { } error } view => view.Formed
+                ? Decision.NothingToDo
+                : new Decision.Halt(Reason.LoginSecretUnreadable, Unread(view, error)),
+            { Status.Auth: null } => new Decision.Act(new Step.TakeAuth()),
+            { Auth.LoginSecretUid: null } => new Decision.Act(new Step.CreateLogin(SystemUser.Operator)),
+            _ => Decision.NothingToDo,
+        };
+
+    /// <summary>
+    /// On, once the cluster has formed:
+    ///   1. status records that the operator manages authentication;
+    ///   2. users are created and authentication is enabled, in one step that can be repeated;
+    ///   3. the user of the client certificate keeps its role;
+    ///   4. root is let in with the Secret's password, and status says which version of the Secret that was. When there
+    ///      is a later one, its password is tried, set if it is refused, and tried again: no hash of a password is kept
+    ///      anywhere, and after a crash the trial tells what had happened.
+    ///   5. backup agents have a login of their own (<see cref="KeepAgents"/>).
+    /// Off again, once no member requires it: turned off, the operator's users and Secrets deleted, and the
+    /// note in status last.
+    /// </summary>
+    public static Decision Keep(Diagnosis diagnosis)
+    {
+        if (diagnosis.View.Auth is not { } auth)
+            return Decision.NothingToDo;
+        if (auth is { Enabled: true, LoggedInAs: LoginUser.None })
+            return auth.Refused
+                ? new Decision.Halt(Reason.LockedOut, Locked(diagnosis.View, auth))
+                : Decision.NothingToDo;
+        // Before root's Secret is checked: if all Secrets were deleted, only the current session can set the passwords.
+        if (
+            diagnosis.View.Spec.WantsAuth
+            && auth is { LoggedInAs: LoginUser.Operator, IsLoginSecretNew: true, LoginSecretUid: not null }
+        )
+            return new Decision.Act(new Step.RenewLogin());
+        if (Unusable(diagnosis.View, auth) is { } decline)
+            return decline;
+        return diagnosis.View.Spec.WantsAuth ? TurnOn(diagnosis.View, auth) : TurnOff(diagnosis.View, auth);
+    }
+
+    /// <summary>Why a restarted member would not start: the Secret with its setup password is not there.</summary>
+    public static Decision.Decline? Unstartable(ClusterView view) =>
+        view is { Spec.WantsAuth: true, Auth.LoginSecretUid: null }
+            ? new Decision.Decline(
+                Reason.LoginSecretUnreadable,
+                $"members need Secret {SystemUser.Operator.SecretOf(view.Name)} to start; see the condition AuthReady"
+            )
+            : null;
+
+    /// <summary>A Secret that is needed and cannot be used, and what to do about it.</summary>
+    public static Decision.Decline? Unusable(ClusterView view, AuthObservation auth)
+    {
+        if (view.Spec.WantsAuth && auth.Root is { Version: null } root)
+            return new Decision.Decline(root.Reason, root.Message);
+        return auth.LoginSecretUnread is { } error ? new(Reason.LoginSecretUnreadable, Unread(view, error)) : null;
+    }
+
+    static string Unread(ClusterView view, string error) =>
+        $"the operator cannot read its own Secret {SystemUser.Operator.SecretOf(view.Name)}: {error}";
+
+    static Decision TurnOn(ClusterView view, AuthObservation auth)
+    {
+        if (auth.Enabled is not { } enabled || auth.LoginSecretUid is null)
+            return Decision.NothingToDo;
+        if (!enabled)
+            return new Decision.Act(new Step.EnableAuth());
+        if (auth.LoggedInAs == LoginUser.Root)
+            return new Decision.Act(new Step.RestoreLogin());
+        if (auth.ClientUserLacksRole)
+            return new Decision.Act(new Step.GiveClientRole());
+        var version = auth.Root!.Version!;
+        if (view.Status.Auth?.RootSecretVersion != version && auth.RootHasPassword is { } has)
+            return new Decision.Act(has ? new Step.LatchRootPassword(version) : new Step.SetRootPassword());
+        return KeepAgents(view, auth.Agents);
+    }
+
+    /// <summary>Their Secret first, then the user with its password and role, then a note in status.</summary>
+    static Decision KeepAgents(ClusterView view, AgentAccess agents)
+    {
+        if (view.Spec.Backup is null)
+            return agents.SecretUid is { } unused
+                ? new Decision.Act(new Step.DeleteLogin(SystemUser.Agents, unused))
+                : Decision.NothingToDo;
+        if (agents.SecretUnread is { } error)
+            return new Decision.Decline(
+                Reason.AgentLoginUnreadable,
+                $"the operator cannot read its Secret {SystemUser.Agents.SecretOf(view.Name)}, with which backup"
+                    + $" agents log in: {error}"
+            );
+        if (agents.SecretUid is null)
+            return new Decision.Act(new Step.CreateLogin(SystemUser.Agents));
+        if (RoleUnknown(agents) is { } unknown)
+            return unknown;
+        return agents.Given switch
+        {
+            false => new Decision.Act(new Step.GiveAgentsRole()),
+            true => new Decision.Act(new Step.LatchAgents(agents.Wanted)),
+            null => Decision.NothingToDo,
+        };
+    }
+
+    /// <summary>No other role is given instead: root's would be a present for whoever has taken over a member, and has
+    /// it say so.</summary>
+    public static Decision.Decline? RoleUnknown(AgentAccess agents) =>
+        agents.WithoutRole.Count > 0
+            ? new Decision.Decline(
+                Reason.BackupRoleUnknown,
+                $"backup agents get no login while a member does not know the role {SystemUser.BackupRole}:"
+                    + $" {string.Join(", ", agents.WithoutRole)}; every version of the store knows it, so see what runs"
+                    + " there"
+            )
+            : null;
+
+    static Decision TurnOff(ClusterView view, AuthObservation auth) =>
+        auth.Enabled switch
+        {
+            null => Decision.NothingToDo,
+            _ when view.MemberPodSpecs.Any(MemberAuth.IsRequired) => Decision.NothingToDo,
+            true => new Decision.Act(new Step.DisableAuth()),
+            false when auth.Agents.SecretUid is { } uid => new Decision.Act(
+                new Step.DeleteLogin(SystemUser.Agents, uid)
+            ),
+            false when auth.LoginSecretUid is { } uid => new Decision.Act(
+                new Step.DeleteLogin(SystemUser.Operator, uid)
+            ),
+            false => new Decision.Act(new Step.ReleaseAuth()),
+        };
+
+    static string Locked(ClusterView view, AuthObservation auth)
+    {
+        var cure = view.Spec.Auth?.RootSecret is { } secret
+            ? $"put root's present password under the key {secret.Key} of Secret {secret.Name}"
+            : "name a Secret with root's present password in spec.auth.rootSecretRef";
+        return $"authentication is on, and the members let neither {SystemUser.Operator.User} nor root in;"
+            + $" {cure}{(auth.Root is { Version: null, Message: { } why } ? $" ({why})" : "")}";
+    }
+}

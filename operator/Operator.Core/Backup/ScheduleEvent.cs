@@ -1,0 +1,62 @@
+using k8s.Models;
+
+namespace Operator.Core;
+
+/// <summary>What people are told of a StoreBackupSchedule, as events. It is the change of its status that tells, so
+/// each thing is told once.</summary>
+public sealed record ScheduleEvent(Reason Reason, string Note)
+{
+    /// <param name="schedule">With its status as it was.</param>
+    /// <param name="now">As it is.</param>
+    /// <param name="mine">The StoreBackups that it owns.</param>
+    public static IReadOnlyList<ScheduleEvent> Of(
+        StoreBackupSchedule schedule,
+        StoreBackupScheduleStatus now,
+        IReadOnlyList<StoreBackup> mine
+    )
+    {
+        var before = schedule.Status ?? new StoreBackupScheduleStatus();
+        var made =
+            now.LastScheduleTime is { } time && time != before.LastScheduleTime
+                ? ScheduleRun.NameOf(schedule, time)
+                : null;
+        var ended = mine.Where(backup =>
+                backup.Status is { Ended: true } && now.Active?.Contains(backup.Metadata.Name) != true
+            )
+            .Where(backup => backup.Metadata.Name == made || before.Active?.Contains(backup.Metadata.Name) == true);
+        return
+        [
+            .. made is null
+                ? []
+                : new[]
+                {
+                    new ScheduleEvent(
+                        Reason.BackupCreated,
+                        $"StoreBackup {made} was made, for {now.LastScheduleTime:u}"
+                    ),
+                },
+            .. ended.Select(Ended),
+            .. Said(now) is { } said && Said(before) is var last && IsNews(said, last) ? new[] { Told(said) } : [],
+        ];
+    }
+
+    static ScheduleEvent Ended(StoreBackup backup) =>
+        backup.Status!.Phase == StoreBackupStatus.Succeeded
+            ? new(Reason.BackupSucceeded, $"StoreBackup {backup.Metadata.Name} succeeded")
+            : new(Reason.BackupFailed, $"StoreBackup {backup.Metadata.Name} failed: {backup.Status.Message}");
+
+    /// <summary>A retry can fail with a different message each time, which is not a new event.</summary>
+    static bool IsNews(V1Condition said, V1Condition? last) =>
+        Reasons.Of(said) switch
+        {
+            Reason.Scheduled => false,
+            var reason when reason != Reasons.Of(last) => true,
+            Reason.BackupNotCreated or Reason.BackupNotDeleted => false,
+            _ => said.Message != last?.Message,
+        };
+
+    static ScheduleEvent Told(V1Condition said) => new(Reasons.Of(said), said.Message);
+
+    static V1Condition? Said(StoreBackupScheduleStatus status) =>
+        Conditions.Find(status.Conditions, ScheduleRun.ScheduledCondition);
+}

@@ -1,0 +1,26 @@
+namespace Operator.Core;
+
+/// <summary>What the seed is told while it copies an etcd and has yet to serve.</summary>
+static class MigrationRules
+{
+    /// <param name="wanted">Its pod's template, as the spec asks for it now.</param>
+    /// <returns>Null when there is nothing to tell.</returns>
+    public static Decision.Act? Tell(ClusterView view, MemberHealth seed, k8s.Models.V1PodSpec wanted)
+    {
+        if (
+            seed is not { Pod: { Metadata.DeletionTimestamp: null } pod }
+            || MigrationContainer.StatusOf(pod) is null
+            || view.Spec.Bootstrap?.Etcd is not { } etcd
+        )
+            return null;
+        if (MigrationContainer.SourceOf(pod.Spec) != MigrationContainer.SourceOf(wanted))
+            return new(
+                new Step.DeletePod(pod.Metadata.Name, pod.Metadata.Uid, "it copies etcd from where it is no more")
+            );
+        var told =
+            pod.Metadata.Annotations?.TryGetValue(Annotations.SwitchOver, out var said) == true && said == "true";
+        return told == etcd.SwitchOver
+            ? null
+            : new(new Step.TellSwitchOver(pod.Metadata.Name, pod.Metadata.Uid, etcd.SwitchOver));
+    }
+}

@@ -1,0 +1,30 @@
+namespace Operator.Core;
+
+/// <summary>How an application reaches the cluster.</summary>
+static class ConnectionInfo
+{
+    public static IReadOnlyList<string>? Endpoints(ClusterView view)
+    {
+        if (!view.Formed)
+            return null;
+        var service = view.Services.FirstOrDefault(service =>
+            view.Owns(service) && service.Metadata.Name == Names.ClientService(view.Name)
+        );
+        var outside = service
+            ?.Status?.LoadBalancer?.Ingress?.Select(ingress => ingress.Hostname ?? ingress.Ip)
+            .OfType<string>()
+            ?? [];
+        return
+        [
+            .. outside
+                .Prepend($"{Names.ClientService(view.Name)}.{view.Namespace}.svc")
+                .Select(host => host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)
+                .Select(host => $"{ClientModes.ClientScheme(view)}://{host}:{Ports.Client}"),
+        ];
+    }
+
+    public static string? SecretName(ClusterView view) =>
+        view.Spec.Issuer(TlsSide.Client).Provided is null && ClientModes.ClientScheme(view) == "https"
+            ? CertificateNames.Applications(view.Name)
+            : null;
+}

@@ -1,0 +1,39 @@
+namespace Operator.Core;
+
+/// <summary>Present while the cluster tolerates fewer failures than it should, whatever the cause.</summary>
+static class DegradedCondition
+{
+    /// <param name="readiness">The reason of the Ready condition in the same status.</param>
+    public static ConditionValue? Judge(Diagnosis diagnosis, Reason readiness)
+    {
+        var view = diagnosis.View;
+        if (view.Spec.Suspend)
+            return null;
+        if (diagnosis.Members.FirstOrDefault(member => member.Health.State == MemberState.Failed) is { } failed)
+            return new("True", failed.Health.Reason, failed.Health.Message);
+        if (!view.Formed)
+            return null;
+        if (view.Membership is null)
+            return AvailableCondition.Judge(diagnosis) with { Status = "True" };
+        var (ready, voters) = (diagnosis.HealthyVoters.Count(), diagnosis.Voters.Count());
+        var tolerance = $"{ready} members are ready, {Math.Max(0, ready - MemberList.Quorum(voters))} more may fail";
+        // A new member can be promoted before its pod passes the readiness probe.
+        var joining = readiness is Reason.Bootstrapping or Reason.AddingMember
+            ? diagnosis.Members.MaxBy(member => member.Name.Number)
+            : null;
+        if (
+            diagnosis.Voters.FirstOrDefault(one =>
+                !one.Ready && one.Health.State != MemberState.Leaving && one != joining
+            ) is
+            { } down
+        )
+            return new("True", down.Health.Reason, $"{tolerance}; {down.Health.Message}");
+        // A lost member is removed before its replacement is ready.
+        return
+            ready < view.Spec.Replicas
+            && Conditions.Find(view.Status.Conditions, ConditionTypes.Degraded) is not null
+            && view.Status.RemovedMembers is [{ Reason: not Reason.ScaledDown } removed, ..]
+            ? new("True", removed.Reason, $"{tolerance}; {removed.Name} was removed: {removed.Message}")
+            : null;
+    }
+}

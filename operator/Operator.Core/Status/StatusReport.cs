@@ -1,0 +1,126 @@
+using k8s.Models;
+
+namespace Operator.Core;
+
+/// <summary>The status that an observation deserves. It comes before anything is changed, so that a failing change
+/// never hides the truth.</summary>
+public static class StatusReport
+{
+    /// <param name="error">What the last step that failed said; null when the last one succeeded.</param>
+    public static StoreClusterStatus Build(Diagnosis diagnosis, Plan plan, string? error)
+    {
+        var view = diagnosis.View;
+        var generation = view.Cluster.Metadata.Generation;
+        var ready = ReadyCondition.Judge(diagnosis, plan);
+        var progress = ProgressCondition.OfCluster(diagnosis, plan, ready, error);
+        var version = view.Reports.Values.Select(report => report.Version).Min(VersionOrder.Instance);
+        V1Condition? Condition(string type, ConditionValue? value) =>
+            value is null
+                ? null
+                : Conditions.Set(view.Status.Conditions, type, value.Value, generation: null, view.ObservedAt);
+        // Printer columns show the first condition. Only those that judge the spec repeat its generation.
+        V1Condition?[] conditions =
+        [
+            progress,
+            Conditions.Set(view.Status.Conditions, ConditionTypes.Ready, ready, generation, view.ObservedAt),
+            Condition(ConditionTypes.Available, Available(diagnosis)),
+            Condition(ConditionTypes.Degraded, DegradedCondition.Judge(diagnosis, ready.Reason)),
+            Condition(ConditionTypes.UpdatePending, UpdatePendingCondition.Judge(diagnosis, plan)),
+            Condition(ConditionTypes.StorageHealthy, StorageCondition.Judge(diagnosis)),
+            Condition(ConditionTypes.CertificatesReady, CertificatesReadyCondition.Judge(diagnosis)),
+            Condition(ConditionTypes.AuthReady, AuthReadyCondition.Judge(diagnosis)),
+            Condition(ConditionTypes.BackupReady, BackupReadyCondition.Judge(diagnosis)),
+        ];
+        // The journal, the cluster's identity and removed members are carried over; the rest is recomputed.
+        return view.Status with
+        {
+            ObservedGeneration = generation,
+            Phase = Phase(diagnosis, ready, progress),
+            Operator = view.Operator,
+            Successor = null,
+            Replicas = diagnosis.Members.Count(member => member.Set is not null),
+            Selector = $"{Labels.Cluster}={view.Name}",
+            ReadyReplicas = diagnosis.HealthyVoters.Count(),
+            Voters = diagnosis.View.Membership is null ? view.Status.Voters : diagnosis.Voters.Count(),
+            Term =
+                view.Reports.Count == 0
+                    ? view.Status.Term
+                    : Median.Of(view.Reports.Values.Select(report => (long)report.Term)),
+            Leader = diagnosis.Leader?.Name.ToString(),
+            Version = version,
+            RestartedAt = RestartRules.Completed(diagnosis) ?? view.Status.RestartedAt,
+            Endpoints = ConnectionInfo.Endpoints(view),
+            ClientSecretName = ConnectionInfo.SecretName(view),
+            Members =
+            [
+                .. diagnosis.Members.Take(MemberList.MaxMembers).Select(member => Member(view, member, version)),
+            ],
+            Tls = CertificateReport.Build(diagnosis),
+            Backup = BackupReport.Build(diagnosis),
+            Etcd = MigrationReport.Numbers(view),
+            Update = Rollback.Remember(diagnosis, plan),
+            DefaultImage = view.Formed ? view.TakenDefaultImage : null,
+            Survivors = QuorumLoss.Survivors(diagnosis),
+            KeptVolumes = RetainedVolumes.List(diagnosis),
+            AcceptedRevision = AcceptedSpec.Revision(diagnosis),
+            Blocked = plan.Blocked.Count == 0 ? null : [.. plan.Blocked.Select(Bounded)],
+            Conditions = [.. conditions.OfType<V1Condition>()],
+        };
+    }
+
+    static BlockedStatus Bounded(BlockedStatus blocked) => blocked with { Message = BoundedText.Of(blocked.Message!) };
+
+    static ConditionValue Available(Diagnosis diagnosis) =>
+        diagnosis.View is { Spec.Suspend: true, Membership: null }
+            ? new("False", Reason.Suspended, "spec.suspend is set")
+        : QuorumLoss.Describe(diagnosis) is { } lost ? new("False", Reason.QuorumLost, lost)
+        : AvailableCondition.Judge(diagnosis);
+
+    static string Phase(Diagnosis diagnosis, ConditionValue ready, V1Condition? progress) =>
+        ready.Reason switch
+        {
+            Reason.InvalidSpec => "Invalid",
+            Reason.NoSpace or Reason.MemoryFull => "Full",
+            Reason.Deleting or Reason.RolledBack => ready.Reason.ToString(),
+            _ when diagnosis.View.Spec.Paused => "Paused",
+            Reason.QuorumLost or Reason.NoQuorum => "Unavailable",
+            _ when progress?.Type == ConditionTypes.Stalled => "Stalled",
+            Reason.Suspending or Reason.Suspended or Reason.Resuming => ready.Reason.ToString(),
+            Reason.Bootstrapping or Reason.Restoring or Reason.Updating => ready.Reason.ToString(),
+            _ when !diagnosis.View.Formed => diagnosis.View.EtcdCopy is null ? "Pending" : "Following",
+            _ when diagnosis.View.Membership is null => "Unavailable",
+            Reason.Scaling or Reason.AddingMember or Reason.RemovingMember or Reason.Replacing => "Scaling",
+            _ when diagnosis.Members.Any(member => !member.Ready) => "Degraded",
+            _ => "Running",
+        };
+
+    /// <summary>Fields that have their usual value are omitted, to keep kubectl describe short.</summary>
+    static MemberStatus Member(ClusterView view, MemberHealth member, string? clusterVersion) =>
+        new()
+        {
+            Name = member.Name.ToString(),
+            Role = member.Learner ? "Learner" : null,
+            State = member.Health.State.ToString(),
+            Node = member.Pod?.Spec?.NodeName,
+            ClaimMissing = member.Claim is null ? true : null,
+            ExternalAddress = view.Spec.Services.Members is null
+                ? null
+                : MemberService.Seen(view, member.Name) ?? MemberService.AddressOf(view.Cluster, member.Name),
+            Version = member.Report?.Version == clusterVersion ? null : member.Report?.Version,
+            Reason = member.Ready ? null : member.Health.Reason,
+            Message = member.Ready ? null : member.Health.Message,
+        };
+}
+
+/// <summary>3.10.0 is more than 3.9.0; text that is no version sorts before all that are.</summary>
+sealed class VersionOrder : IComparer<string>
+{
+    public static readonly VersionOrder Instance = new();
+
+    public int Compare(string? x, string? y)
+    {
+        var left = Version.TryParse(x?.Split('-')[0], out var parsedLeft) ? parsedLeft : null;
+        var right = Version.TryParse(y?.Split('-')[0], out var parsedRight) ? parsedRight : null;
+        return left == right ? string.CompareOrdinal(x, y) : Comparer<Version>.Default.Compare(left, right);
+    }
+}

@@ -1,0 +1,61 @@
+namespace Operator.Core;
+
+/// <summary>True when every certificate exists and is valid. The reason reports what is in progress.</summary>
+static class CertificatesReadyCondition
+{
+    public static ConditionValue Judge(Diagnosis diagnosis)
+    {
+        var view = diagnosis.View;
+        if (view.SecretsRefused is { } refused)
+            return new ConditionValue("Unknown", Reason.SecretsUnreadable, refused);
+        foreach (var side in TlsSides.All)
+        {
+            if (CertificateRules.Flaw(diagnosis, side) is { } wrong)
+                return new ConditionValue("False", wrong.Reason, wrong.Message);
+        }
+
+        foreach (var wanted in TlsSides.All.SelectMany(side => DesiredCertificate.Of(diagnosis, side)))
+        {
+            if (CertificateSecret.Leaf(view.Secret(wanted.Secret)) is not { } leaf)
+                return new ConditionValue(
+                    "False",
+                    Reason.CertificatePending,
+                    $"certificate {wanted.Secret} is being issued"
+                );
+            if (leaf.NotAfter <= view.ObservedAt)
+                return new ConditionValue(
+                    "False",
+                    Reason.CertificateExpired,
+                    $"certificate {wanted.Secret} expired at {leaf.NotAfter:u}"
+                );
+        }
+
+        foreach (var side in TlsSides.All)
+        {
+            if (view.Status.Rotation(side) is { Phase: RotationStatus.WaitingForClients } waiting)
+                return new ConditionValue("True", Reason.CARotationPending, ClientOverlap.Instructions(view, waiting));
+            if (view.Status.Rotation(side) is { } rotation)
+                return new ConditionValue(
+                    "True",
+                    Reason.CARotating,
+                    $"the {side.Word()} CA is being rotated ({rotation.Phase}): {rotation.Reason}"
+                );
+            if (
+                diagnosis.Members.FirstOrDefault(member =>
+                    member.Ready && !CertificateReport.Loaded(view, member.Name, side)
+                ) is
+                { } loading
+            )
+                return new ConditionValue(
+                    "True",
+                    Reason.CertificateNotLoaded,
+                    $"{loading.Name} has not loaded its current {side.Word()} certificate"
+                );
+        }
+
+        var leftOut = diagnosis.Members.Select(member => CertificateNames.LeftOut(view, member.Name));
+        if (leftOut.OfType<string>().FirstOrDefault() is { } name)
+            return new ConditionValue("True", Reason.CertificateNameDenied, name);
+        return new ConditionValue("True", Reason.CertificatesIssued, "all certificates are valid");
+    }
+}

@@ -1,0 +1,29 @@
+using k8s.Models;
+
+namespace Operator.Core;
+
+/// <summary>A member's StatefulSet as it ought to be now, given the one that is there.</summary>
+static class DesiredStatefulSet
+{
+    public static V1StatefulSet Member(ClusterView view, MemberName name, BootstrapMode mode, V1StatefulSet? set)
+    {
+        var (cluster, image) = Rollback.Effective(view);
+        return MemberStatefulSet.Build(cluster, name, mode, view.Status.ClusterToken!, image, set, view.Platform);
+    }
+
+    /// <summary>From the template from which all served last.</summary>
+    public static V1StatefulSet Former(ClusterView view, MemberName name, BootstrapMode mode, V1StatefulSet? set)
+    {
+        var (cluster, image) = Rollback.Stable(view);
+        return MemberStatefulSet.Build(cluster, name, mode, view.Status.ClusterToken!, image, set, view.Platform);
+    }
+
+    /// <summary>The ticket of a member that has a StatefulSet: it only ever moves towards sealed.</summary>
+    public static BootstrapMode BootstrapModeOf(ClusterView view, MemberHealth member)
+    {
+        var held = member.Set is null ? null : BootstrapMode.Of(member.Set);
+        return held is { Kind: BootstrapKind.Join } && member.Listed is not { Started: true }
+            ? held
+            : BootstrapMode.Sealed(member.Name, view.Namespace);
+    }
+}

@@ -1,0 +1,176 @@
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>A change of spec.storage.storageClassName.</summary>
+public sealed class StorageClassTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Members_are_replaced_one_by_one_and_the_new_one_votes_before_the_old_one_leaves(int replicas)
+    {
+        using var simulation = new Simulation();
+        simulation.Apply("orders", Scenario.Spec(replicas));
+        simulation.RunUntilSettled("orders");
+        simulation.Apply(
+            "orders",
+            Scenario.Spec(replicas) with
+            {
+                Storage = new StorageSpec { StorageClassName = "fast" },
+            }
+        );
+        simulation.RunUntilSettled("orders");
+        Assert.Equal(
+            Enumerable.Range(replicas + 1, replicas).Select(number => $"orders-{number}"),
+            simulation.Cluster("orders").Status!.Members!.Select(member => member.Name)
+        );
+        Assert.All(simulation.Table.List("persistentvolumeclaims"), claim =>
+            Assert.Equal("fast", (string?)claim["spec"]!["storageClassName"])
+        );
+        Assert.Empty(simulation.Conduct.Violations);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_old_member_leaves_when_the_new_one_serves(bool serves)
+    {
+        var world = new World()
+            .Formed(1)
+            .Spec(spec => spec with { Storage = new StorageSpec { StorageClassName = "fast" } })
+            .Member(1, member =>
+            {
+                (member.ClaimSize, member.ClaimClass) = ("8Gi", "slow");
+                (member.ClaimAge, member.SetAge) = (TimeSpan.FromHours(2), TimeSpan.FromHours(1));
+            })
+            .Member(2, member =>
+            {
+                (member.ClaimSize, member.ClaimClass) = ("8Gi", "fast");
+                if (!serves)
+                    member.Starting();
+            });
+        var removal = world.Plan().Step as Step.StartRemoval;
+        Assert.Equal(serves ? new MemberName("orders", 1) : (MemberName?)null, removal?.Member);
+    }
+
+    /// <summary>A webhook writes another class into each claim that a StatefulSet makes.</summary>
+    [Fact]
+    public void Nobody_is_replaced_for_a_class_that_somebody_else_writes_into_claims()
+    {
+        var world = new World()
+            .Formed(1)
+            .Spec(spec => spec with { Storage = new StorageSpec { StorageClassName = "fast" } })
+            .Member(1, member =>
+            {
+                (member.ClaimSize, member.ClaimClass) = ("8Gi", "fast-v2");
+                (member.ClaimAge, member.SetAge) = (TimeSpan.FromMinutes(4), TimeSpan.FromMinutes(5));
+            });
+        Assert.Null(world.Plan().Step);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_class_that_nobody_has_is_named_and_can_be_corrected_for_no_data_is_lost(bool again)
+    {
+        using var simulation = new Simulation();
+        simulation.Kubernetes.MissingClasses.Add("fast");
+        simulation.Apply("orders", WithStorage("fast", "8Gi"));
+        simulation.RunUntil(
+            () => Ready(simulation).Message.Contains("\"fast\" not found", StringComparison.Ordinal),
+            TimeSpan.FromMinutes(1),
+            () => simulation.Describe("orders")
+        );
+        if (again)
+        {
+            simulation.Delete("storeclusters", "orders");
+            simulation.Run(TimeSpan.FromMinutes(1));
+        }
+
+        simulation.Apply("orders", WithStorage("standard", "9Gi"));
+        simulation.RunUntilSettled("orders");
+        var claim = Assert.Single(simulation.Table.List("persistentvolumeclaims"))["spec"]!;
+        Assert.Equal(
+            ("standard", "9Gi"),
+            ((string?)claim["storageClassName"], (string?)claim["resources"]!["requests"]!["storage"])
+        );
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(-1, false)]
+    public void A_claim_of_another_class_is_left_alone_when_its_own_StatefulSet_asked_for_it(int older, bool replaced)
+    {
+        var view = new World()
+            .Formed(1)
+            .Spec(spec => spec with { Storage = new StorageSpec { StorageClassName = "standard" } })
+            .Member(1, member =>
+            {
+                member.Starting();
+                (member.ClaimSize, member.ClaimClass, member.ClaimPhase) = ("8Gi", "fast", "Pending");
+                member.SetAge = TimeSpan.FromMinutes(5);
+            })
+            .View();
+        view.Claims[0].Metadata.CreationTimestamp = view.StatefulSets[0].Metadata.CreationTimestamp?.AddMinutes(-older);
+        Assert.Equal(replaced, Planner.Decide(Diagnosis.Of(view)).Step is Step.DeleteStatefulSet);
+    }
+
+    [Fact]
+    public void A_volume_that_is_bound_meanwhile_is_kept()
+    {
+        var world = new World()
+            .Formed(1)
+            .Spec(spec => spec with { Storage = new StorageSpec { StorageClassName = "standard" } })
+            .Member(1, member =>
+            {
+                member.Starting();
+                (member.HasSet, member.HasPod) = (false, false);
+                (member.ClaimSize, member.ClaimClass, member.ClaimPhase) = ("8Gi", "fast", "Pending");
+            });
+        var diagnosis = Diagnosis.Of(world.View());
+        var delete = Assert.IsType<Step.DeleteClaim>(Planner.Decide(diagnosis).Step);
+        Assert.Equal(diagnosis.View.Claims[0].Metadata.ResourceVersion, delete.UnboundVersion);
+        Assert.Null(DataSafety.Objection(diagnosis, delete));
+        diagnosis.View.Claims[0].Metadata.ResourceVersion = "later";
+        Assert.NotNull(DataSafety.Objection(diagnosis, delete));
+        diagnosis.View.Claims[0].Spec.DataSource = new k8s.Models.V1TypedLocalObjectReference { Name = "snapshot" };
+        Assert.IsNotType<Step.DeleteClaim>(Planner.Decide(diagnosis).Step);
+    }
+
+    /// <summary>Without another class it is declined, and a successor needs room for the same data.</summary>
+    [Theory]
+    [InlineData("slow", 8)]
+    [InlineData("fast", 1)]
+    public void A_smaller_size_counts_for_new_members_when_the_class_changes_as_well(string wanted, int gibibytes)
+    {
+        var view = new World()
+            .Formed(1)
+            .Spec(spec => spec with { Storage = WithStorage(wanted, "1Gi").Storage })
+            .Member(1, member =>
+            {
+                (member.ClaimSize, member.ClaimClass) = ("8Gi", "slow");
+                (member.ClaimAge, member.SetAge) = (TimeSpan.FromHours(2), TimeSpan.FromHours(1));
+            })
+            .View();
+        Assert.Equal((decimal)gibibytes * (1 << 30), VolumeRules.SizeOfNext(view).ToResourceQuantity().ToDecimal());
+    }
+
+    static StoreClusterSpec WithStorage(string name, string size) =>
+        Scenario.Spec(1) with
+        {
+            Storage = new StorageSpec { StorageClassName = name, Size = new Quantity(size) },
+        };
+
+    static k8s.Models.V1Condition Ready(Simulation simulation) =>
+        simulation.Cluster("orders").Status?.Conditions?.Single(condition => condition.Type == "Ready")
+        ?? new k8s.Models.V1Condition { Message = "" };
+
+    [Fact]
+    public void Without_a_name_nobody_is_replaced()
+    {
+        var world = new World().Formed(3);
+        Assert.Null(world.Plan().Step);
+    }
+}
