@@ -7,8 +7,8 @@ using Store.Storage;
 namespace Store.Agent;
 
 /// <summary>
-/// Answers what its member asks about the backups, and about moments that only they know (`Backup.Answer`). The agent
-/// calls, and so needs no port, certificate or password for it that it has not already.
+/// Serves the member's queries about backups and compacted revisions (`Backup.ServeQueries`). The agent opens the
+/// stream, so it needs no additional port or credentials.
 /// </summary>
 sealed class QueryLoop(AgentServices parts, AgentState state, TimeProvider time, ILogger logger)
 {
@@ -50,7 +50,7 @@ sealed class QueryLoop(AgentServices parts, AgentState state, TimeProvider time,
     /// <returns>False when the member ended the call without a question.</returns>
     async Task<bool> AnswerOneAsync(Backup.BackupClient member, Metadata headers, CancellationToken stopping)
     {
-        using var call = member.Answer(headers, cancellationToken: stopping);
+        using var call = member.ServeQueries(headers, cancellationToken: stopping);
         if (!await call.ResponseStream.MoveNext(stopping))
             return false;
         var question = call.ResponseStream.Current;
@@ -71,7 +71,7 @@ sealed class QueryLoop(AgentServices parts, AgentState state, TimeProvider time,
                 ? e.Message
                 : BackupException.Of(e).Message;
             AgentLog.NotAnswered(logger, why);
-            await call.RequestStream.WriteAsync(new() { Refusal = why }, unwanted.Token);
+            await call.RequestStream.WriteAsync(new() { Error = why }, unwanted.Token);
         }
         await call.RequestStream.CompleteAsync();
         await end;
@@ -79,12 +79,12 @@ sealed class QueryLoop(AgentServices parts, AgentState state, TimeProvider time,
     }
 
     async Task AnswerAsync(
-        Question question,
-        IClientStreamWriter<AnswerPiece> answer,
+        AgentQuery question,
+        IClientStreamWriter<AgentResponse> answer,
         CancellationToken cancellationToken
     )
     {
-        if (question.QuestionCase == Question.QuestionOneofCase.Backups)
+        if (question.QueryCase == AgentQuery.QueryOneofCase.Backups)
         {
             var status = state.Status;
             var drill = await parts.VerificationStore.LastAsync(status, cancellationToken);
@@ -95,10 +95,10 @@ sealed class QueryLoop(AgentServices parts, AgentState state, TimeProvider time,
         var folder = (await parts.Member.StatusAsync(cancellationToken)).Folder;
         var content = await parts.Catalog.ReadAsync(folder, cancellationToken);
         var past = new BackupHistoryReader(content, parts.Reader, parts.Scratch);
-        var pieces = question.QuestionCase switch
+        var pieces = question.QueryCase switch
         {
-            Question.QuestionOneofCase.Content => past.ContentAsync(question.Content, cancellationToken),
-            Question.QuestionOneofCase.Changes => past.ChangesAsync(question.Changes, cancellationToken),
+            AgentQuery.QueryOneofCase.Content => past.ContentAsync(question.Content, cancellationToken),
+            AgentQuery.QueryOneofCase.Changes => past.ChangesAsync(question.Changes, cancellationToken),
             _ => throw new BackupException(
                 BackupFailure.Misconfigured,
                 "the backup agent is of an earlier version than the member, and does not know this question"

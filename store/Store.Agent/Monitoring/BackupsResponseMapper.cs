@@ -17,11 +17,11 @@ static class BackupsResponseMapper
             RecoverableFromMs = Milliseconds(status.RecoverableFrom),
             RecoverableToMs = Milliseconds(status.RecoverableTo),
             RecoverableRevision = status.RecoverableRevision,
-            Fulls = status.Fulls,
-            Deltas = status.Deltas,
+            FullBackups = status.Fulls,
+            IncrementalBackups = status.Deltas,
             LastFull = Of(status.LastFull),
-            LastDelta = Of(status.LastDelta),
-            LastDrill = Of(lastDrill),
+            LastIncremental = Of(status.LastDelta),
+            LastVerification = Of(lastDrill),
             NeedsPrivateKey = status.PublicKey is not null,
             Location = status.Location,
             LastFailure = Of(status.LastFailure),
@@ -29,7 +29,7 @@ static class BackupsResponseMapper
         };
     }
 
-    static BackupTaken? Of(BackupSummary? taken) =>
+    static BackupInfo? Of(BackupSummary? taken) =>
         taken is null
             ? null
             : new()
@@ -40,19 +40,19 @@ static class BackupsResponseMapper
                 StoredBytes = taken.StoredBytes,
             };
 
-    static BackupDrill? Of(VerificationResult? drill) =>
+    static BackupVerification? Of(VerificationResult? drill) =>
         drill is null
             ? null
             : new()
             {
                 TimeMs = Milliseconds(drill.At),
-                TookMs = (long)drill.Took.TotalMilliseconds,
+                DurationMs = (long)drill.Took.TotalMilliseconds,
                 Revision = drill.Revision,
                 Failed = drill.Problem is not null,
                 Problem = drill.Problem ?? "",
             };
 
-    static BackupFailed? Of(FailedAttempt? failure) =>
+    static BackupError? Of(FailedAttempt? failure) =>
         failure is null ? null : new() { TimeMs = Milliseconds(failure.At), Problem = failure.Message };
 
     static long Milliseconds(DateTimeOffset? time) => time?.ToUnixTimeMilliseconds() ?? 0;

@@ -14,7 +14,7 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
     const int PieceBytes = 256 << 10;
 
     /// <summary>Keys and values at a moment.</summary>
-    public async IAsyncEnumerable<AnswerPiece> ContentAsync(
+    public async IAsyncEnumerable<AgentResponse> ContentAsync(
         ContentRequest wanted,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
@@ -33,7 +33,7 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
     }
 
     /// <summary>What was written between two moments, newest first.</summary>
-    public async IAsyncEnumerable<AnswerPiece> ChangesAsync(
+    public async IAsyncEnumerable<AgentResponse> ChangesAsync(
         ChangesRequest wanted,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
@@ -67,11 +67,11 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
     }
 
     /// <summary>As a restore finds it: what is put back from here must not be older than what was asked for.</summary>
-    RecoveryPlan At(Moment moment) =>
+    RecoveryPlan At(PointInTime moment) =>
         RecoveryPlanner.Find(
             content,
             cluster: null,
-            moment.MomentCase == Moment.MomentOneofCase.TimeMs
+            moment.PointCase == PointInTime.PointOneofCase.TimeMs
                 ? new RecoveryTarget.Time(DateTimeOffset.FromUnixTimeMilliseconds(moment.TimeMs))
                 : new RecoveryTarget.Revision(moment.Revision)
         );

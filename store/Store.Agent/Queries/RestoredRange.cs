@@ -65,7 +65,7 @@ sealed class RestoredRange : IDisposable
     }
 
     /// <summary>The same moment, with where it was read.</summary>
-    public ReadMoment Told(ReadMoment moment)
+    public ResolvedRevision Told(ResolvedRevision moment)
     {
         (moment.Source, moment.Backup) = (Source.Backup, Name);
         return moment;

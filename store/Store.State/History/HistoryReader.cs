@@ -6,7 +6,7 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>Why a moment cannot be read.</summary>
-public enum MomentProblem
+public enum ResolveError
 {
     None,
 
@@ -34,7 +34,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     const int PageKeys = 256,
         PageKeysMax = 128 << 10;
 
-    readonly TimeLabels times = new(view.Times, view.View.Compacted.Value, nowMs);
+    readonly RevisionTimeCache times = new(view.Times, view.View.Compacted.Value, nowMs);
 
     RangeReader Reader => view.Reader;
 
@@ -42,7 +42,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     public ClockReading Clock { get; init; } = new(nowMs);
 
     /// <summary>The first moment that can be read.</summary>
-    public ReadMoment Oldest
+    public ResolvedRevision Oldest
     {
         get
         {
@@ -56,18 +56,18 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         }
     }
 
-    public ReadMoment Newest => Told(new(Reader.Current));
+    public ResolvedRevision Newest => Resolved(new(Reader.Current));
 
     /// <summary>The moment's revision, with the time at which it was made.</summary>
-    public MomentProblem Find(Moment? moment, out ReadMoment found)
+    public ResolveError Find(PointInTime? moment, out ResolvedRevision found)
     {
         var problem = Find(moment, out Revision revision);
-        found = problem == MomentProblem.None ? Told(revision) : new();
+        found = problem == ResolveError.None ? Resolved(revision) : new();
         return problem;
     }
 
     /// <summary>What differs between two revisions, neither of which is compacted, in the order of keys.</summary>
-    public IEnumerable<ChangedRows> Difference(
+    public IEnumerable<EncodedChange> Difference(
         ByteString key,
         ByteString rangeEnd,
         Revision from,
@@ -75,7 +75,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         bool keysOnly
     )
     {
-        var keys = new ChangedKeys(Reader, key.Memory, rangeEnd.Memory, from.Value, to.Value);
+        var keys = new ChangedKeyScanner(Reader, key.Memory, rangeEnd.Memory, from.Value, to.Value);
         var size = PageKeys;
         while (keys.Next(size) is { Count: > 0 } page)
         {
@@ -117,7 +117,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     public IEnumerable<DifferenceTotals> Count(ByteString key, ByteString rangeEnd, Revision from, Revision to)
     {
         const int pageKeys = 10_000;
-        var keys = new ChangedKeys(Reader, key.Memory, rangeEnd.Memory, from.Value, to.Value);
+        var keys = new ChangedKeyScanner(Reader, key.Memory, rangeEnd.Memory, from.Value, to.Value);
         while (keys.Next(pageKeys) is { Count: > 0 } page)
             yield return new()
             {
@@ -149,9 +149,9 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     }
 
     /// <summary>What was written to a range, newest first.</summary>
-    public IEnumerable<Change> Changes(ChangesWanted wanted, out bool more)
+    public IEnumerable<Change> Changes(ChangeQuery wanted, out bool more)
     {
-        var found = NewestChanges.Find(Reader, wanted);
+        var found = RecentChangeFinder.Find(Reader, wanted);
         more = found.More;
         return Read(found.Changes, wanted.KeysOnly);
     }
@@ -174,7 +174,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     /// after.</summary>
     public IEnumerable<ByteString> KeysOf(Revision revision)
     {
-        var keys = new ChangedKeys(Reader, new byte[1], new byte[1], revision.Value - 1, revision.Value);
+        var keys = new ChangedKeyScanner(Reader, new byte[1], new byte[1], revision.Value - 1, revision.Value);
         while (keys.Next(PageKeys) is { Count: > 0 } page)
             foreach (var key in page)
                 yield return UnsafeByteOperations.UnsafeWrap(key.Entry.Key);
@@ -201,11 +201,11 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         plan.Kept.Select(kept => LastWrite(kept.Kind, UnsafeByteOperations.UnsafeWrap(kept.Key.Entry.Key)));
 
     /// <summary>When a key was written or deleted last, without its value.</summary>
-    public Change LastWrite(ChangeKind kind, ByteString key) => Told(kind, key, null, null, new(Reader.Current));
+    public Change LastWrite(ChangeKind kind, ByteString key) => Describe(kind, key, null, null, new(Reader.Current));
 
     /// <summary>A change that was found by comparing states, as of a revision: with its position and time, as far as
     /// they are known here.</summary>
-    public Change Told(ChangeKind kind, ByteString key, KeyValue? before, KeyValue? after, Revision at)
+    public Change Describe(ChangeKind kind, ByteString key, KeyValue? before, KeyValue? after, Revision at)
     {
         var id = RowId.None;
         _ = IndexReader.Find(Reader.Root, key.Span)?.TryAt(at.Value, out id);
@@ -226,33 +226,33 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     /// <summary>Of a restore to a revision that is not compacted.</summary>
     public RestorePlan Plan(Protocol.Replicated.Restore restore) => new(Reader, restore);
 
-    MomentProblem Find(Moment? moment, out Revision revision)
+    ResolveError Find(PointInTime? moment, out Revision revision)
     {
         revision = new(Reader.Current);
-        switch (moment?.MomentCase ?? Moment.MomentOneofCase.None)
+        switch (moment?.PointCase ?? PointInTime.PointOneofCase.None)
         {
-            case Moment.MomentOneofCase.None:
-                return MomentProblem.None;
-            case Moment.MomentOneofCase.Revision:
+            case PointInTime.PointOneofCase.None:
+                return ResolveError.None;
+            case PointInTime.PointOneofCase.Revision:
                 revision = new(moment!.Revision);
-                return revision.Value > Reader.Current ? MomentProblem.InTheFuture
-                    : revision.Value < Math.Max(Reader.Compacted, 0) ? MomentProblem.TooOld
-                    : MomentProblem.None;
+                return revision.Value > Reader.Current ? ResolveError.InTheFuture
+                    : revision.Value < Math.Max(Reader.Compacted, 0) ? ResolveError.TooOld
+                    : ResolveError.None;
             default:
                 if (Candidates(moment!) is not [var only] || only.First != only.Last)
-                    return MomentProblem.Ambiguous;
+                    return ResolveError.Ambiguous;
                 if (only.First == RevisionTimeReader.Future)
-                    return MomentProblem.InTheFuture;
+                    return ResolveError.InTheFuture;
                 revision = new(only.First);
-                return revision.Value < Math.Max(Reader.Compacted, 1) ? MomentProblem.TooOld : MomentProblem.None;
+                return revision.Value < Math.Max(Reader.Compacted, 1) ? ResolveError.TooOld : ResolveError.None;
         }
     }
 
     /// <summary>The revisions that a time or an age may stand for. Revision 0 is before the oldest known
     /// time.</summary>
-    public IReadOnlyList<PositionRange> Candidates(Moment moment)
+    public IReadOnlyList<PositionRange> Candidates(PointInTime moment)
     {
-        var isAge = moment.MomentCase == Moment.MomentOneofCase.AgeMs;
+        var isAge = moment.PointCase == PointInTime.PointOneofCase.AgeMs;
         var timeMs = isAge ? nowMs - moment.AgeMs : moment.TimeMs;
         if (isAge && moment.AgeMs == 0)
             return [PositionRange.Of(Reader.Current)];
@@ -267,7 +267,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         ];
     }
 
-    ReadMoment Told(Revision revision) =>
+    ResolvedRevision Resolved(Revision revision) =>
         new()
         {
             Revision = revision.Value,
@@ -277,7 +277,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
 
     /// <summary>Null where the same value was written again.</summary>
     /// <param name="rowBefore">If it was read already, like <paramref name="rowAfter"/>.</param>
-    ChangedRows? Of(ChangedKey key, ReadOnlyMemory<byte>? rowBefore, ReadOnlyMemory<byte>? rowAfter, bool keysOnly)
+    EncodedChange? Of(ChangedKey key, ReadOnlyMemory<byte>? rowBefore, ReadOnlyMemory<byte>? rowAfter, bool keysOnly)
     {
         var before = key.WasThere ? Row.KeyValue(rowBefore ?? Load(key.Entry.Found(key.Before))) : default;
         var after = key.IsThere ? Row.KeyValue(rowAfter ?? Load(key.Entry.Found(key.After))) : default;

@@ -8,7 +8,7 @@ public static class KubernetesKeys
     /// Objects that tell of a past runtime: a pod of then names a node and an address that have been given away.
     /// Kubernetes makes them anew from the objects that own them.
     /// </summary>
-    static readonly byte[][] Remade =
+    static readonly byte[][] EphemeralPrefixes =
     [
         .. new[]
         {
@@ -25,12 +25,12 @@ public static class KubernetesKeys
 
     public static ReadOnlySpan<byte> Prefix => "/registry/"u8;
 
-    public static bool IsOne(ReadOnlySpan<byte> key) => key.StartsWith(Prefix);
+    public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Prefix);
 
-    public static bool IsRemade(ReadOnlySpan<byte> key)
+    public static bool IsEphemeral(ReadOnlySpan<byte> key)
     {
-        if (IsOne(key))
-            foreach (var folder in Remade)
+        if (Contains(key))
+            foreach (var folder in EphemeralPrefixes)
                 if (key.StartsWith(folder))
                     return true;
         return false;

@@ -23,8 +23,8 @@ public sealed class RestorePlan
 
     readonly RangeReader reader;
     readonly Restore restore;
-    readonly ChangedKeys keys;
-    readonly KeptKeys<RestoredKey> kept = new();
+    readonly ChangedKeyScanner keys;
+    readonly BoundedKeyList<RestoredKey> kept = new();
 
     internal RestorePlan(RangeReader reader, Restore restore)
     {
@@ -67,7 +67,7 @@ public sealed class RestorePlan
         {
             var then = key.WasThere ? Load(key.Entry.Found(key.Before)) : default;
             var keptBefore = Totals.Kept;
-            if (Judge(key, then) is { } kind)
+            if (Classify(key, then) is { } kind)
                 restored.Add(Take(key, then, kind));
             else if (Totals.Kept > keptBefore)
                 kept.Add(new(key, KindOfKept(key)), key.Entry.Key.Length);
@@ -76,7 +76,7 @@ public sealed class RestorePlan
     }
 
     /// <summary>Null for a key that stays as it is.</summary>
-    ChangeKind? Judge(ChangedKey key, ReadOnlyMemory<byte> then)
+    ChangeKind? Classify(ChangedKey key, ReadOnlyMemory<byte> then)
     {
         if (restore.UndoneRevision != 0 && key.After.Main.Value != restore.UndoneRevision)
         {
@@ -85,9 +85,9 @@ public sealed class RestorePlan
                 Totals.Kept++;
             return null;
         }
-        var hangsOnLease =
+        var isLeased =
             (key.IsThere && key.Entry.Change.Lease != 0) || (key.WasThere && Row.Fields(then.Span).Lease != 0);
-        var kind = RestoreRules.Judge(restore, Totals, key.Entry.Key, key.WasThere, key.IsThere, hangsOnLease);
+        var kind = RestoreRules.Classify(restore, Totals, key.Entry.Key, key.WasThere, key.IsThere, isLeased);
         if (kind != ChangeKind.Changed)
             return kind;
         var now = Load(key.Entry.Found(key.After));
@@ -102,7 +102,7 @@ public sealed class RestorePlan
     RestoredKey Take(ChangedKey key, ReadOnlyMemory<byte> then, ChangeKind kind)
     {
         IsOutdated |= restore.PlannedRevision != 0 && key.After.Main.Value > restore.PlannedRevision;
-        WritesObjects |= KubernetesKeys.IsOne(key.Entry.Key);
+        WritesObjects |= KubernetesKeys.Contains(key.Entry.Key);
         Bytes += ResponseCost.Of(then.Length);
         if (kind != ChangeKind.Deleted)
         {

@@ -14,26 +14,26 @@ public static class RestoreRules
 
     /// <summary>Null for a key that stays as it is, which is counted. One that is there and was there has yet to be
     /// compared.</summary>
-    /// <param name="hangsOnLease">Now or then.</param>
-    public static ChangeKind? Judge(
+    /// <param name="isLeased">Now or then.</param>
+    public static ChangeKind? Classify(
         Restore restore,
         RestoreTotals totals,
         ReadOnlySpan<byte> key,
         bool wasThere,
         bool isThere,
-        bool hangsOnLease
+        bool isLeased
     )
     {
         if (isThere && restore.OnlyDeleted)
             return null;
-        if (KubernetesKeys.IsRemade(key))
+        if (KubernetesKeys.IsEphemeral(key))
         {
-            totals.Remade++;
+            totals.Ephemeral++;
             return null;
         }
-        if (hangsOnLease)
+        if (isLeased)
         {
-            totals.Skipped++;
+            totals.Leased++;
             return null;
         }
         if (!isThere)
@@ -51,7 +51,7 @@ public static class RestoreRules
         switch (kind)
         {
             case ChangeKind.Created:
-                totals.PutBack++;
+                totals.Recreated++;
                 break;
             case ChangeKind.Changed:
                 totals.Changed++;

@@ -42,7 +42,7 @@ sealed class Knowledge
     /// Whether a key was deleted and put again in the revision. etcd ends when it has compacted at just that one and
     /// somebody asks for the key.
     /// </summary>
-    public bool IsRemade(long revision) => remade.Contains(revision);
+    public bool IsEphemeral(long revision) => remade.Contains(revision);
 
     public SortedSet<long> LiveWatches(int stream) => watches[stream];
 

@@ -72,7 +72,7 @@ sealed class RequestGenerator
         yield return new Step.WatchReset();
         foreach (var step in MemberRequests.Last())
             yield return step;
-        if (known.IsRemade(known.Revision))
+        if (known.IsEphemeral(known.Revision))
             yield return new Step.Unary(new PutRequest { Key = ByteString.CopyFromUtf8("~") });
         // At the revision of an earlier compaction there is nothing to compact.
         if (known.Revision > known.Compacted)
@@ -391,7 +391,7 @@ sealed class RequestGenerator
         // Never 0 the first time: what etcd then sums up it gives to all who ask for the present (0), ever after.
         var oldest = known.Compacted == 0 ? 1 : known.Compacted - 1;
         var revision = random.NextInt64(oldest, known.Revision + 2);
-        return new() { Revision = known.IsRemade(revision) ? oldest : revision, Physical = Chance(30) };
+        return new() { Revision = known.IsEphemeral(revision) ? oldest : revision, Physical = Chance(30) };
     }
 
     Step.WatchCreate WatchCreate(Knowledge known)

@@ -97,9 +97,9 @@ public sealed class PastTests : IAsyncLifetime
     [Fact]
     public async Task The_member_tells_what_the_backups_hold_and_the_texts_of_problems_only_to_who_may_take_them()
     {
-        var history = new History.HistoryClient(cluster[0].Channel);
+        var history = new HistoryService.HistoryServiceClient(cluster[0].Channel);
         var unknown = await history.BackupsAsync(new(), cancellationToken: Token);
-        Assert.Equal("no backup agent is connected to this member", unknown.Unknown);
+        Assert.Equal("no backup agent is connected to this member", unknown.UnavailableReason);
         await using var agent = StartAgent(
             "--user=agent",
             $"--password-file={PasswordFile("agent")}",
@@ -109,12 +109,12 @@ public sealed class PastTests : IAsyncLifetime
         await AddUsersAsync();
         await agent.WaitAsync("a drill", status => status.TryGetProperty("lastDrill", out _), Token);
         var told = await history.BackupsAsync(new(), await LoginAsync("root"), cancellationToken: Token);
-        Assert.Equal("", told.Unknown);
+        Assert.Equal("", told.UnavailableReason);
         Assert.InRange(told.RecoverableRevision, 7, 8);
         Assert.InRange(told.RecoverableToMs, told.RecoverableFromMs, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         // The first whole second after it.
         Assert.InRange(told.RecoverableFromMs - told.LastFull.TimeMs, 0, 999);
-        Assert.False(told.LastDrill.Failed);
+        Assert.False(told.LastVerification.Failed);
         Assert.Equal(Path.Combine(folder.FullName, "backups"), told.Location);
         var narrow = await history.BackupsAsync(new(), await LoginAsync("eve"), cancellationToken: Token);
         Assert.Equal((told.LastFull, ""), (narrow.LastFull, narrow.Location));
@@ -161,7 +161,7 @@ public sealed class PastTests : IAsyncLifetime
             },
             Token
         );
-        var history = new History.HistoryClient(cluster[0].Channel);
+        var history = new HistoryService.HistoryServiceClient(cluster[0].Channel);
         var request = new RestoreRequest
         {
             Key = Text("/c/"),

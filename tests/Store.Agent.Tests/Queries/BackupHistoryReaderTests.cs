@@ -143,13 +143,13 @@ public sealed class BackupHistoryReaderTests
         return (contents, changes);
     }
 
-    static async Task<(string Content, ReadMoment At)> ContentAsync(
+    static async Task<(string Content, ResolvedRevision At)> ContentAsync(
         BackupHistoryReader reader,
         long revision,
         CancellationToken cancelled
     )
     {
-        var (found, at) = (new List<KeyValue>(), default(ReadMoment));
+        var (found, at) = (new List<KeyValue>(), default(ResolvedRevision));
         var wanted = new ContentRequest
         {
             Key = Machine.Text(From),

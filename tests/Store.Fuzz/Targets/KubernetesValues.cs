@@ -60,15 +60,15 @@ sealed class KubernetesValues : Parser
     static void PrepareForApply(JsonObject found)
     {
         _ = KubernetesObject.IsOfUnknownKind(found);
-        _ = ChosenObjects.IsBeingDeleted(found);
-        _ = ClaimedVolumes.WentWithItsDisk(found);
-        _ = ClaimedVolumes.WaysToKeep(found);
+        _ = ObjectSelection.IsBeingDeleted(found);
+        _ = VolumeBindings.WentWithItsDisk(found);
+        _ = VolumeBindings.WaysToKeep(found);
         _ = ServiceAddresses.RemoveChosen(found);
         _ = CrdConversion.TryConvertToV1(found);
-        TiesToThen.Remove(found);
-        _ = TiesToThen.RemoveUnknown(found);
+        ServerManagedFields.Remove(found);
+        _ = ServerManagedFields.RemoveUnknown(found);
         _ = found.ToJsonString();
-        _ = Yaml.Of(found);
+        _ = YamlWriter.Write(found);
     }
 
     static byte[] Envelope(string type, byte[] body)

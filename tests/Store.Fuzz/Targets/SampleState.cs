@@ -84,9 +84,9 @@ static class SampleState
         using var pinned = view.Pin();
         var history = new HistoryReader(pinned, nowMs: 1_800_000_000_000);
         _ = history.Find(new() { AgeMs = 1 }, out _);
-        var wanted = new ChangesWanted(Everything.Memory, Everything.Memory, default, RowId.None, 100, false, false);
+        var wanted = new ChangeQuery(Everything.Memory, Everything.Memory, default, RowId.None, 100, false, false);
         foreach (var change in history.Changes(wanted, out _))
-            _ = MomentText.Time(change.TimeMs, DateTimeOffset.UnixEpoch);
+            _ = PointInTimeSyntax.Time(change.TimeMs, DateTimeOffset.UnixEpoch);
         _ = history.Difference(Everything, Everything, new(history.Oldest.Revision), view.Revision, false).Count();
         _ = EtcdBackend.Of(pinned).Sum(bucket => bucket.Pairs.Count());
     }

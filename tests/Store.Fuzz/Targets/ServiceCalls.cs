@@ -39,7 +39,7 @@ sealed class ServiceCalls : Parser
 
     public static Dictionary<string, MethodDescriptor> Methods =>
         field ??= EtcdServices
-            .WithHealth.Append(Protocol.History.History.Descriptor)
+            .WithHealth.Append(Protocol.History.HistoryService.Descriptor)
             .SelectMany(service => service.Methods)
             .Where(method => !Excluded.Contains(method.Name))
             .ToDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);

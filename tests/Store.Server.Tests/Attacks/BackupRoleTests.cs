@@ -26,7 +26,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
     [
         ("storecluster.backup.Backup/Copy", new CopyRequest(), true),
         ("storecluster.backup.Backup/Role", new RoleRequest(), true),
-        ("storecluster.backup.Backup/Answer", new AnswerPiece(), true),
+        ("storecluster.backup.Backup/ServeQueries", new AgentResponse(), true),
         ("etcdserverpb.Maintenance/Snapshot", new SnapshotRequest(), true),
         ("storecluster.backup.Backup/Cluster", new ClusterRequest(), true),
         // What everybody may who has logged in, and somebody who has not.
@@ -43,14 +43,14 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("etcdserverpb.Auth/UserGet", new AuthUserGetRequest { Name = Agent }, true),
         ("etcdserverpb.Auth/RoleGet", new AuthRoleGetRequest { Role = AuthView.Backup }, true),
         ("etcdserverpb.KV/Txn", new TxnRequest(), true),
-        ("storecluster.history.History/Reach", new ReachRequest(), true),
-        ("storecluster.history.History/Backups", new BackupsRequest(), true),
+        ("storecluster.history.HistoryService/Bounds", new BoundsRequest(), true),
+        ("storecluster.history.HistoryService/Backups", new BackupsRequest(), true),
         // All else.
-        ("storecluster.history.History/Changes", new ChangesRequest { Key = Text("a") }, false),
-        ("storecluster.history.History/Difference", new DifferenceRequest { Key = Text("a") }, false),
-        ("storecluster.history.History/Content", new ContentRequest { Key = Text("a") }, false),
-        ("storecluster.history.History/Restore", new RestoreRequest { Key = Text("a") }, false),
-        ("storecluster.history.History/Revert", new RevertRequest { Revision = 2 }, false),
+        ("storecluster.history.HistoryService/Changes", new ChangesRequest { Key = Text("a") }, false),
+        ("storecluster.history.HistoryService/Difference", new DifferenceRequest { Key = Text("a") }, false),
+        ("storecluster.history.HistoryService/Content", new ContentRequest { Key = Text("a") }, false),
+        ("storecluster.history.HistoryService/Restore", new RestoreRequest { Key = Text("a") }, false),
+        ("storecluster.history.HistoryService/Revert", new RevertRequest { Revision = 2 }, false),
         ("etcdserverpb.KV/Range", new RangeRequest { Key = Text("a") }, false),
         ("etcdserverpb.KV/RangeStream", new RangeRequest { Key = Text("a") }, false),
         ("etcdserverpb.KV/Put", new PutRequest { Key = Text("a") }, false),
@@ -147,7 +147,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
     {
         await GrantAsync(Agent);
         var all = EtcdServices
-            .Descriptors.Concat([Backup.Descriptor, History.Descriptor])
+            .Descriptors.Concat([Backup.Descriptor, HistoryService.Descriptor])
             .SelectMany(service => service.Methods.Select(method => $"{service.FullName}/{method.Name}"));
         Assert.Equal(
             all.Order(StringComparer.Ordinal),
@@ -205,12 +205,12 @@ public sealed class BackupRoleTests : IAsyncLifetime
     [Fact]
     public async Task Nobody_has_it_without_a_grant_and_nobody_gets_a_role_that_is_not_there()
     {
-        foreach (var method in new[] { "Backup/Copy", "Backup/Answer" })
+        foreach (var method in new[] { "Backup/Copy", "Backup/ServeQueries" })
             Assert.Equal(
                 "permission denied",
                 await RefusalAsync(
                     $"storecluster.backup.{method}",
-                    method == "Backup/Copy" ? new CopyRequest() : new AnswerPiece()
+                    method == "Backup/Copy" ? new CopyRequest() : new AgentResponse()
                 )
             );
         Assert.Equal(
@@ -256,7 +256,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
         {
             await SendAsync(call.RequestStream, request);
             // An agent that answers what nobody has asked is sent away.
-            Assert.True(await call.ResponseStream.MoveNext(Token) || request is AnswerPiece, method);
+            Assert.True(await call.ResponseStream.MoveNext(Token) || request is AgentResponse, method);
             return
                 request is WatchRequest
                 && WatchResponse.Parser.ParseFrom(call.ResponseStream.Current) is { Canceled: true } watch

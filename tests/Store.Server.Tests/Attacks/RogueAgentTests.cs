@@ -41,7 +41,7 @@ public sealed class RogueAgentTests : IAsyncLifetime
     {
         var content = new ContentResponse { At = new() { Revision = 2 } };
         content.Kvs.Add(keys.Select(key => Forged(key)));
-        var answer = AnswerAsync(new AnswerPiece { Content = content });
+        var answer = AnswerAsync(new AgentResponse { Content = content });
         var request = new RestoreRequest
         {
             Key = Text("a"),
@@ -74,7 +74,7 @@ public sealed class RogueAgentTests : IAsyncLifetime
                 After = new() { Key = Text("z1"), ModRevision = 4 },
             }
         );
-        var answer = AnswerAsync(new AnswerPiece { Changes = changes });
+        var answer = AnswerAsync(new AgentResponse { Changes = changes });
         await Assert.ThrowsAsync<RpcException>(() =>
             AskAsync(history => history.Revert(new() { Revision = 2 }, store.Root))
         );
@@ -98,7 +98,10 @@ public sealed class RogueAgentTests : IAsyncLifetime
         List<Task<long>> asked = [NextAsync(), NextAsync()];
         for (var i = 0; i < 10; i++)
             _ = AskAsync(_ =>
-                new History.HistoryClient(alices).Revert(new() { Revision = 2, DryRun = true }, store.Alice)
+                new HistoryService.HistoryServiceClient(alices).Revert(
+                    new() { Revision = 2, DryRun = true },
+                    store.Alice
+                )
             );
         var first = await Task.WhenAny(asked);
         Assert.Equal(2, await first);
@@ -108,7 +111,7 @@ public sealed class RogueAgentTests : IAsyncLifetime
 
         async Task<long> NextAsync()
         {
-            var call = agent.Answer(store.Bob, cancellationToken: Token);
+            var call = agent.ServeQueries(store.Bob, cancellationToken: Token);
             Assert.True(await call.ResponseStream.MoveNext(Token));
             return call.ResponseStream.Current.Changes.Before.Revision - 1;
         }
@@ -119,13 +122,13 @@ public sealed class RogueAgentTests : IAsyncLifetime
     public async Task Is_asked_nothing_any_more_once_its_role_was_taken()
     {
         var agent = new Backup.BackupClient(store.Channel);
-        using var one = agent.Answer(store.Bob, cancellationToken: Token);
-        using var other = agent.Answer(store.Bob, cancellationToken: Token);
+        using var one = agent.ServeQueries(store.Bob, cancellationToken: Token);
+        using var other = agent.ServeQueries(store.Bob, cancellationToken: Token);
         Task<bool>[] asked = [one.ResponseStream.MoveNext(Token), other.ResponseStream.MoveNext(Token)];
         var answered = AskAsync(history => history.Revert(new() { Revision = 2, DryRun = true }, store.Root));
         var isOne = await Task.WhenAny(asked) == asked[0];
         var first = isOne ? one : other;
-        await first.RequestStream.WriteAsync(new() { Refusal = "not now" }, Token);
+        await first.RequestStream.WriteAsync(new() { Error = "not now" }, Token);
         await first.RequestStream.CompleteAsync();
         await Assert.ThrowsAsync<RpcException>(() => answered);
 
@@ -134,7 +137,7 @@ public sealed class RogueAgentTests : IAsyncLifetime
             store.Root,
             cancellationToken: Token
         );
-        using var call = new History.HistoryClient(store.Channel).Revert(
+        using var call = new HistoryService.HistoryServiceClient(store.Channel).Revert(
             new() { Revision = 2, DryRun = true },
             store.Root,
             cancellationToken: Token
@@ -148,7 +151,7 @@ public sealed class RogueAgentTests : IAsyncLifetime
     public Task Is_asked_nothing_by_who_may_read_no_key() =>
         DeniedAsync(async () =>
         {
-            using var call = new History.HistoryClient(store.Channel).Revert(
+            using var call = new HistoryService.HistoryServiceClient(store.Channel).Revert(
                 new() { Revision = 2, DryRun = true },
                 store.Bob,
                 cancellationToken: Token
@@ -178,15 +181,15 @@ public sealed class RogueAgentTests : IAsyncLifetime
             Version = 1,
         };
 
-    async Task AnswerAsync(AnswerPiece piece)
+    async Task AnswerAsync(AgentResponse piece)
     {
-        var agent = new Backup.BackupClient(store.Channel).Answer(store.Bob, cancellationToken: Token);
+        var agent = new Backup.BackupClient(store.Channel).ServeQueries(store.Bob, cancellationToken: Token);
         Assert.True(await agent.ResponseStream.MoveNext(Token));
         await agent.RequestStream.WriteAsync(piece, Token);
         await agent.RequestStream.CompleteAsync();
     }
 
-    async Task AskAsync(Func<History.HistoryClient, AsyncServerStreamingCall<RestoreResponse>> ask)
+    async Task AskAsync(Func<HistoryService.HistoryServiceClient, AsyncServerStreamingCall<RestoreResponse>> ask)
     {
         while (true)
         {

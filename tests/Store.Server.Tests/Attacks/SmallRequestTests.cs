@@ -81,7 +81,7 @@ public sealed class SmallRequestTests
     [InlineData("etcdserverpb.Watch/watch")]
     [InlineData("etcdserverpb.Lease/LeaseKeepAlive")]
     [InlineData("etcdserverpb.Maintenance/Snapshot")]
-    [InlineData("storecluster.history.History/Reach")]
+    [InlineData("storecluster.history.HistoryService/Bounds")]
     [InlineData("grpc.health.v1.Health/Check")]
     [InlineData("grpc.reflection.v1.ServerReflection/ServerReflectionInfo")]
     public async Task Two_kilobytes_that_unpack_to_a_million_unknown_fields_become_no_objects(string method)

@@ -37,8 +37,9 @@ public sealed class ClockJumpTests
             Token
         );
         using var channel = GrpcChannel.ForAddress(store.Url);
-        var (keys, history) = (new KV.KVClient(channel), new History.HistoryClient(channel));
-        async Task<long> NewestTimeAsync() => (await history.ReachAsync(new(), cancellationToken: Token)).Newest.TimeMs;
+        var (keys, history) = (new KV.KVClient(channel), new HistoryService.HistoryServiceClient(channel));
+        async Task<long> NewestTimeAsync() =>
+            (await history.BoundsAsync(new(), cancellationToken: Token)).Newest.TimeMs;
         async Task PutAsync(string value)
         {
             await keys.PutAsync(new() { Key = Text("key"), Value = Text(value) }, cancellationToken: Token);

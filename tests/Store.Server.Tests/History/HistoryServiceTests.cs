@@ -16,7 +16,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    History.HistoryClient History => new(store.Channel);
+    HistoryService.HistoryServiceClient History => new(store.Channel);
 
     /// <summary>Revisions 2 to 6 in the range of alice, and 7 beyond.</summary>
     public async ValueTask InitializeAsync()
@@ -38,7 +38,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
     {
         foreach (var far in new[] { long.MinValue, -9_000_000_000_000_000, 9_000_000_000_000_000, long.MaxValue })
         foreach (
-            var moment in new Moment[]
+            var moment in new PointInTime[]
             {
                 new() { TimeMs = far },
                 new() { AgeMs = far },
@@ -107,8 +107,8 @@ public sealed class HistoryServiceTests : IAsyncLifetime
     public async Task A_moment_that_is_compacted_or_to_come_says_how_far_one_can_go()
     {
         await store.Keys.CompactAsync(new() { Revision = 5 }, store.Root, cancellationToken: Token);
-        var reach = await History.ReachAsync(new(), store.Alice, cancellationToken: Token);
-        Assert.Equal((5, 7), (reach.Oldest.Revision, reach.Newest.Revision));
+        var bounds = await History.BoundsAsync(new(), store.Alice, cancellationToken: Token);
+        Assert.Equal((5, 7), (bounds.Oldest.Revision, bounds.Newest.Revision));
         var old = await RefusalAsync(new() { Key = Text("a/1"), At = At(4) });
         Assert.Equal(StatusCode.OutOfRange, old.StatusCode);
         Assert.StartsWith(
@@ -156,7 +156,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
         var done = await RestoreAsync(request, store.Alice);
         Assert.Equal(
             (8, 1, 1, 1),
-            (done.Header.Revision, done.Totals.PutBack, done.Totals.Changed, done.Totals.Deleted)
+            (done.Header.Revision, done.Totals.Recreated, done.Totals.Changed, done.Totals.Deleted)
         );
         Assert.Equal("a/1=one a/2=two", await DumpAsync());
 
@@ -172,7 +172,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
         var undone = Assert.Single(await AllAsync(call));
         Assert.Equal(
             (1, 0, 1, 1),
-            (undone.Totals.PutBack, undone.Totals.Changed, undone.Totals.Deleted, undone.Totals.Kept)
+            (undone.Totals.Recreated, undone.Totals.Changed, undone.Totals.Deleted, undone.Totals.Kept)
         );
         Assert.Equal("a/1=ONE a/3=three", await DumpAsync());
     }
@@ -200,7 +200,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             cancellationToken: Token
         );
         var done = Assert.Single(await AllAsync(call));
-        Assert.Equal((keys, 1), (done.Totals.PutBack, done.Totals.Skipped));
+        Assert.Equal((keys, 1), (done.Totals.Recreated, done.Totals.Leased));
         Assert.Equal(deletion.Header.Revision + 1, done.Header.Revision);
         Assert.Equal(keys, (await store.GetAsync("b/", store.Alice, "b0")).Count);
     }
@@ -222,7 +222,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
         );
         var refusal = await Assert.ThrowsAsync<RpcException>(async () =>
         {
-            using var call = new Protocol.History.History.HistoryClient(small.Channel).Revert(
+            using var call = new Protocol.History.HistoryService.HistoryServiceClient(small.Channel).Revert(
                 new() { Revision = before.Header.Revision },
                 small.Root,
                 cancellationToken: Token
@@ -308,7 +308,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
         Assert.Contains("kubectl apply", refusal.Status.Detail, StringComparison.Ordinal);
         request.Raw = true;
         var done = await RestoreAsync(request, store.Root);
-        Assert.Equal((1, 1), (done.Totals.Changed, done.Totals.Remade));
+        Assert.Equal((1, 1), (done.Totals.Changed, done.Totals.Ephemeral));
     }
 
     [Fact]
@@ -324,8 +324,8 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             return (await answer.Content.ReadAsStringAsync(Token)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         }
 
-        using var reach = JsonDocument.Parse(Assert.Single(await PostAsync("reach", "{}")));
-        Assert.Equal("7", reach.RootElement.GetProperty("newest").GetProperty("revision").GetString());
+        using var bounds = JsonDocument.Parse(Assert.Single(await PostAsync("bounds", "{}")));
+        Assert.Equal("7", bounds.RootElement.GetProperty("newest").GetProperty("revision").GetString());
         var (key, end) = (Text("a/").ToBase64(), Text("a0").ToBase64());
         using var difference = JsonDocument.Parse(
             Assert.Single(
@@ -344,7 +344,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
                 $$$"""{"key":"{{{key}}}","range_end":"{{{end}}}","to":{"revision":3},"only_deleted":true}"""
             )
         );
-        Assert.Contains("\"put_back\":\"1\"", restored, StringComparison.Ordinal);
+        Assert.Contains("\"recreated\":\"1\"", restored, StringComparison.Ordinal);
         Assert.Contains(
             "permission denied",
             Assert.Single(await PostAsync("content", "{\"key\":\"eA==\"}")),
@@ -396,7 +396,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
         Assert.True(restored > 0);
     }
 
-    static Moment At(long revision) => new() { Revision = revision };
+    static PointInTime At(long revision) => new() { Revision = revision };
 
     static RequestOp Put(string key, string value) =>
         new()

@@ -72,7 +72,7 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
             From = new() { Revision = 2 },
             Yaml = true,
         };
-        var history = new History.HistoryClient(Channel);
+        var history = new HistoryService.HistoryServiceClient(Channel);
         using var call = history.Difference(request, cancellationToken: Token);
         Assert.True(await call.ResponseStream.MoveNext(Token));
         var changes = call.ResponseStream.Current.Changes;

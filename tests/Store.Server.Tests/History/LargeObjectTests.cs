@@ -25,7 +25,7 @@ public sealed class LargeObjectTests : KubernetesObjects
             RangeEnd = ByteString.CopyFrom(0),
             Yaml = true,
         };
-        using var content = new History.HistoryClient(Channel).Content(request, cancellationToken: Token);
+        using var content = new HistoryService.HistoryServiceClient(Channel).Content(request, cancellationToken: Token);
         var responses = await content.ResponseStream.ReadAllAsync(Token).ToListAsync(Token);
         var values = responses.SelectMany(response => response.Kvs).Select(pair => pair.Value.ToStringUtf8()).ToList();
         Assert.StartsWith("# This value of", values[0], StringComparison.Ordinal);

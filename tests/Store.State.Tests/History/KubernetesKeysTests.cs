@@ -19,5 +19,5 @@ public sealed class KubernetesKeysTests
     [InlineData("/registry/deployments/default/pods", false)]
     [InlineData("/pods/default/web-1", false)]
     public void What_tells_of_a_past_runtime_is_left_to_Kubernetes(string key, bool isRemade) =>
-        Assert.Equal(isRemade, KubernetesKeys.IsRemade(Encoding.UTF8.GetBytes(key)));
+        Assert.Equal(isRemade, KubernetesKeys.IsEphemeral(Encoding.UTF8.GetBytes(key)));
 }

@@ -231,7 +231,7 @@ public sealed class RandomRestoreTests
             if (isOutdated)
                 return;
             var totals = ((RestoreResponse)result.Response!).Totals;
-            Assert.Equal(changes.Count, totals.PutBack + totals.Changed + totals.Deleted);
+            Assert.Equal(changes.Count, totals.Recreated + totals.Changed + totals.Deleted);
             Add(wanted, changes);
             Assert.Equal(Revision, machine.View.Revision.Value);
         }
@@ -305,7 +305,7 @@ public sealed class RandomRestoreTests
         }
 
         /// <summary>As a client reads it.</summary>
-        static RepeatedField<Change> Told(IEnumerable<ChangedRows> changes)
+        static RepeatedField<Change> Told(IEnumerable<EncodedChange> changes)
         {
             var answer = new ArrayBufferWriter<byte>();
             var size = 0;

@@ -67,13 +67,13 @@ static class GatewayRoutes
         ["election/leader"] = "v3electionpb.Election.Leader",
         ["election/observe"] = "v3electionpb.Election.Observe",
         ["election/resign"] = "v3electionpb.Election.Resign",
-        ["history/reach"] = "storecluster.history.History.Reach",
-        ["history/backups"] = "storecluster.history.History.Backups",
-        ["history/changes"] = "storecluster.history.History.Changes",
-        ["history/difference"] = "storecluster.history.History.Difference",
-        ["history/content"] = "storecluster.history.History.Content",
-        ["history/restore"] = "storecluster.history.History.Restore",
-        ["history/revert"] = "storecluster.history.History.Revert",
+        ["history/bounds"] = "storecluster.history.HistoryService.Bounds",
+        ["history/backups"] = "storecluster.history.HistoryService.Backups",
+        ["history/changes"] = "storecluster.history.HistoryService.Changes",
+        ["history/difference"] = "storecluster.history.HistoryService.Difference",
+        ["history/content"] = "storecluster.history.HistoryService.Content",
+        ["history/restore"] = "storecluster.history.HistoryService.Restore",
+        ["history/revert"] = "storecluster.history.HistoryService.Revert",
     }.ToFrozenDictionary(route => Prefix + route.Key, route => Named(route.Value), StringComparer.Ordinal);
 
     public static IEnumerable<MethodDescriptor> All => Methods.Values;
@@ -91,7 +91,7 @@ static class GatewayRoutes
 
     static MethodDescriptor Named(string fullName) =>
         EtcdServices
-            .Descriptors.Append(Protocol.History.History.Descriptor)
+            .Descriptors.Append(Protocol.History.HistoryService.Descriptor)
             .SelectMany(service => service.Methods)
             .Single(method => method.FullName == fullName);
 }

@@ -31,7 +31,7 @@ static class YamlValue
             return isTooLarge ? TooLarge(value, $"it has more than {NodesMax} fields and list items") : null;
         (read["metadata"] as JsonObject)?.Remove("managedFields");
         var lengthMax = (int)Math.Min(LengthMax, (long)LengthPerByte * value.Length);
-        return Yaml.Of(read, lengthMax) ?? TooLarge(value, $"it would take more than {lengthMax} characters");
+        return YamlWriter.Write(read, lengthMax) ?? TooLarge(value, $"it would take more than {lengthMax} characters");
     }
 
     static string TooLarge(ByteString value, string reason) =>

@@ -10,7 +10,7 @@ namespace Store.Server;
 public sealed partial class HistoryStreams
 {
     /// <summary>Where this is still in the member's own history, all is.</summary>
-    static readonly Moment Beginning = new() { Revision = Revision.Initial.Value };
+    static readonly PointInTime Beginning = new() { Revision = Revision.Initial.Value };
 
     /// <summary>Whoever has lost the leader may need the backups: none is asked for.</summary>
     public override async Task<BackupsResponse> Backups(BackupsRequest request, ServerCallContext context)
@@ -26,7 +26,7 @@ public sealed partial class HistoryStreams
     }
 
     static async Task<BackupsResponse> AskForBackupsAsync(
-        WaitingAgents.Asker agent,
+        AgentPool.Asker agent,
         BackupsRequest request,
         CancellationToken cancellationToken
     )
@@ -40,7 +40,7 @@ public sealed partial class HistoryStreams
         }
         catch (RpcException e)
         {
-            return new() { Unknown = e.Status.Detail };
+            return new() { UnavailableReason = e.Status.Detail };
         }
     }
 
@@ -48,18 +48,23 @@ public sealed partial class HistoryStreams
     static void Narrow(BackupsResponse told)
     {
         told.Location = "";
-        told.LastDrill?.Problem = "";
+        told.LastVerification?.Problem = "";
         told.LastFailure?.Problem = "";
         told.Unusable.Clear();
     }
 
-    static async Task<PastContent> ReadAsync(HistoryReading read, Moment? moment, ByteString key, ByteString rangeEnd)
+    static async Task<RangeSnapshot> ReadAsync(
+        HistoryContext read,
+        PointInTime? moment,
+        ByteString key,
+        ByteString rangeEnd
+    )
     {
         if (read.TryFind(moment, out var found))
             return new(found, read.History.Content(key, rangeEnd, new(found.Revision)).ToAsyncEnumerable());
         try
         {
-            return await PastContent.AskAsync(read.Agent, read.Settled(moment!), key, rangeEnd, read.Ended);
+            return await RangeSnapshot.AskAsync(read.Agent, read.Settled(moment!), key, rangeEnd, read.Ended);
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.PermissionDenied)
         {
@@ -68,7 +73,7 @@ public sealed partial class HistoryStreams
     }
 
     async Task DifferenceWithBackupsAsync(
-        HistoryReading read,
+        HistoryContext read,
         DifferenceRequest request,
         IServerStreamWriter<DifferenceResponse> responseStream
     )
@@ -77,13 +82,13 @@ public sealed partial class HistoryStreams
         await using var to = await ReadAsync(read, request.To, request.Key, request.RangeEnd);
         RequireOrder(from.At, to.At);
         var totals = new DifferenceTotals();
-        var changes = SideBySide
+        var changes = KeyMergeJoin
             .Join(from.Keys, to.Keys)
             .Where(pair => pair.Differs)
             .Select(pair =>
             {
                 var change = Told(read, pair, new(to.At.Revision), request.KeysOnly);
-                DifferenceMessages.Count(change.Kind, totals);
+                DifferenceWriter.Count(change.Kind, totals);
                 return change;
             });
         var response = new DifferenceResponse
@@ -100,7 +105,7 @@ public sealed partial class HistoryStreams
         await SendAsync(response, responseStream, read.Ended);
     }
 
-    static Change Told(HistoryReading read, KeyPair pair, Revision at, bool keysOnly)
+    static Change Told(HistoryContext read, KeyVersions pair, Revision at, bool keysOnly)
     {
         var kind =
             pair.Then is null ? ChangeKind.Created
@@ -111,12 +116,12 @@ public sealed partial class HistoryStreams
             pair.Then?.Value = ByteString.Empty;
             pair.Now?.Value = ByteString.Empty;
         }
-        return read.History.Told(kind, pair.Key, pair.Then, pair.Now, at);
+        return read.History.Describe(kind, pair.Key, pair.Then, pair.Now, at);
     }
 
     /// <summary>First what was written since the last compaction, then what the backups tell of before.</summary>
     async Task ChangesWithBackupsAsync(
-        HistoryReading read,
+        HistoryContext read,
         ChangesRequest request,
         int limit,
         ChangesResponse response,

@@ -14,7 +14,7 @@ namespace Store.Server;
 public sealed partial class HistoryStreams
 {
     async Task RestoreFromBackupsAsync(
-        HistoryReading read,
+        HistoryContext read,
         RestoreRequest request,
         IServerStreamWriter<RestoreResponse> responseStream,
         ServerCallContext context
@@ -31,19 +31,25 @@ public sealed partial class HistoryStreams
             DeleteNew = request.DeleteNew,
         };
         var now = read.History.Content(request.Key, request.RangeEnd, read.View.Revision).ToAsyncEnumerable();
-        var putBack = new PutBack(restore, SideBySide.Join(then.Keys, now), then.At, request.DryRun, request.Raw);
+        var putBack = new BackupRestorePlan(
+            restore,
+            KeyMergeJoin.Join(then.Keys, now),
+            then.At,
+            request.DryRun,
+            request.Raw
+        );
         await PutBackAsync(read, putBack, responseStream, context);
     }
 
     /// <summary>Where a key was changed again since, it is kept.</summary>
     async Task RevertFromBackupsAsync(
-        HistoryReading read,
+        HistoryContext read,
         RevertRequest request,
         IServerStreamWriter<RestoreResponse> responseStream,
         ServerCallContext context
     )
     {
-        var before = new Moment { Revision = request.Revision - 1 };
+        var before = new PointInTime { Revision = request.Revision - 1 };
         var question = new ChangesRequest
         {
             Key = Everything,
@@ -52,7 +58,7 @@ public sealed partial class HistoryStreams
             Before = new() { Revision = request.Revision + 1 },
             Limit = ChangesMax,
         };
-        var (pairs, kept, at) = (new List<KeyPair>(), new List<Change>(), default(ReadMoment));
+        var (pairs, kept, at) = (new List<KeyVersions>(), new List<Change>(), default(ResolvedRevision));
         var (keys, isWhole, bytes) = (new List<ByteString>(), true, 0L);
         try
         {
@@ -66,7 +72,7 @@ public sealed partial class HistoryStreams
                 {
                     // Else an agent could have any key written by naming its newest revision.
                     if (change.After is { } after && after.ModRevision != request.Revision)
-                        throw WaitingAgents.SomethingElse;
+                        throw AgentPool.SomethingElse;
                     keys.Add(change.Key);
                     var now = read.History.Now(change.Key);
                     var last = read.History.LastWrite(
@@ -101,15 +107,15 @@ public sealed partial class HistoryStreams
             DeleteNew = true,
             UndoneRevision = request.Revision,
         };
-        var putBack = new PutBack(restore, pairs.ToAsyncEnumerable(), at!, request.DryRun, request.Raw);
+        var putBack = new BackupRestorePlan(restore, pairs.ToAsyncEnumerable(), at!, request.DryRun, request.Raw);
         putBack.Totals.Kept = kept.Count;
         kept.ForEach(change => putBack.Kept.Add(change, change.Key.Length));
         await PutBackAsync(read, putBack, responseStream, context);
     }
 
     async Task PutBackAsync(
-        HistoryReading read,
-        PutBack putBack,
+        HistoryContext read,
+        BackupRestorePlan putBack,
         IServerStreamWriter<RestoreResponse> responseStream,
         ServerCallContext context
     )
@@ -128,14 +134,18 @@ public sealed partial class HistoryStreams
     }
 
     /// <summary>All of it is known before the first key is written.</summary>
-    async Task<List<Change>> CollectAsync(HistoryReading read, PutBack putBack, IAsyncEnumerable<Change> changes)
+    async Task<List<Change>> CollectAsync(
+        HistoryContext read,
+        BackupRestorePlan putBack,
+        IAsyncEnumerable<Change> changes
+    )
     {
         const long heldAtFirst = 4 << 20;
         var found = new List<Change>();
         var (bytes, held) = (0L, 0L);
         await foreach (var change in changes)
         {
-            if (KubernetesKeys.IsOne(change.Key.Span) && !putBack.IsRaw)
+            if (KubernetesKeys.Contains(change.Key.Span) && !putBack.IsRaw)
                 throw GoesPastKubernetes;
             var planned = putBack.Restore.PlannedRevision;
             if (planned != 0 && change.Position?.Revision > planned)
@@ -154,7 +164,7 @@ public sealed partial class HistoryStreams
     }
 
     async Task WriteAsync(
-        HistoryReading read,
+        HistoryContext read,
         List<Change> changes,
         RestoreResponse response,
         IServerStreamWriter<RestoreResponse> responseStream,
@@ -163,7 +173,7 @@ public sealed partial class HistoryStreams
     {
         try
         {
-            foreach (var txn in PutBack.Transactions(changes, options.RequestBytesMax))
+            foreach (var txn in BackupRestorePlan.Transactions(changes, options.RequestBytesMax))
             {
                 response.Header = await WriteAsync(read, txn, isFirst: response.Revisions.Count == 0, context);
                 response.Revisions.Add(response.Header.Revision);
@@ -177,7 +187,7 @@ public sealed partial class HistoryStreams
         }
     }
 
-    async Task<ResponseHeader> WriteAsync(HistoryReading read, TxnRequest txn, bool isFirst, ServerCallContext context)
+    async Task<ResponseHeader> WriteAsync(HistoryContext read, TxnRequest txn, bool isFirst, ServerCallContext context)
     {
         var http = context.GetHttpContext();
         var bearer = await access.AdmitAsync(http, RequiredAccess.Of(txn));

@@ -81,7 +81,7 @@ public sealed partial class HistoryStreams
     /// nothing in between.</summary>
     /// <returns>Its first and its last key; null when none of them is there now or was before.</returns>
     async Task<(ByteString? First, ByteString? Last)> RequireKeysAsync(
-        HistoryReading read,
+        HistoryContext read,
         Revision revision,
         bool onlyReads,
         ServerCallContext context
@@ -113,7 +113,7 @@ public sealed partial class HistoryStreams
     }
 
     async Task RestoreAsync(
-        HistoryReading read,
+        HistoryContext read,
         Restore restore,
         RestoreResponse response,
         bool isDryRun,
@@ -136,7 +136,7 @@ public sealed partial class HistoryStreams
             if (restore.PlannedRevision == 0)
                 restore.PlannedRevision = read.View.Revision.Value;
             response.Totals = plan.Totals;
-            if (plan.Totals is not { PutBack: 0, Changed: 0, Deleted: 0 })
+            if (plan.Totals is not { Recreated: 0, Changed: 0, Deleted: 0 })
                 await CarryOutAsync(plan, restore, response, isRaw, read, context);
         }
         await SendAsync(response, responseStream, read.Ended);
@@ -150,7 +150,7 @@ public sealed partial class HistoryStreams
         Restore restore,
         RestoreResponse response,
         bool isRaw,
-        HistoryReading read,
+        HistoryContext read,
         ServerCallContext context
     )
     {

@@ -7,10 +7,7 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>
-/// What changed, and putting it back (storecluster.history.History). Answers are read while they are sent, from one
-/// moment of the store, so that they take little memory whatever their length.
-/// </summary>
+/// <summary>Implements storecluster.history.HistoryService.</summary>
 public sealed partial class HistoryStreams(
     ReplicaLoop loop,
     AccessControl access,
@@ -19,8 +16,8 @@ public sealed partial class HistoryStreams(
     LeaderLoss leaderLoss,
     IHostApplicationLifetime lifetime,
     Sharing sharing,
-    WaitingAgents agents
-) : History.HistoryBase
+    AgentPool agents
+) : HistoryService.HistoryServiceBase
 {
     const int ChangesByDefault = 1_000,
         ChangesMax = 100_000;
@@ -31,9 +28,9 @@ public sealed partial class HistoryStreams(
     /// <summary>Of what is known of a change before it is read.</summary>
     const int FoundBytes = 64;
 
-    public override async Task<ReachResponse> Reach(ReachRequest request, ServerCallContext context)
+    public override async Task<BoundsResponse> Bounds(BoundsRequest request, ServerCallContext context)
     {
-        var response = new ReachResponse();
+        var response = new BoundsResponse();
         await AnswerAsync(context, RequiredAccess.Authenticated, 0, read =>
         {
             (response.Header, response.Oldest, response.Newest) = (
@@ -84,7 +81,7 @@ public sealed partial class HistoryStreams(
         });
     }
 
-    static ChangesWanted Wanted(ChangesRequest request, Revision after, int limit) =>
+    static ChangeQuery Wanted(ChangesRequest request, Revision after, int limit) =>
         new(
             request.Key.Memory,
             request.RangeEnd.Memory,
@@ -126,7 +123,7 @@ public sealed partial class HistoryStreams(
                 return;
             }
             var writer = context.GetHttpContext().Response.BodyWriter;
-            await new DifferenceMessages(writer, sharing.Patience, request.Yaml, read.Ended).SendAsync(
+            await new DifferenceWriter(writer, sharing.Patience, request.Yaml, read.Ended).SendAsync(
                 response,
                 read.History.Difference(request.Key, request.RangeEnd, start, end, request.KeysOnly)
             );
@@ -134,7 +131,7 @@ public sealed partial class HistoryStreams(
     }
 
     static async Task<DifferenceTotals> CountAsync(
-        HistoryReading read,
+        HistoryContext read,
         DifferenceRequest request,
         Revision from,
         Revision to
@@ -160,7 +157,7 @@ public sealed partial class HistoryStreams(
     )
     {
         if (request.Yaml)
-            responseStream = new YamlStream<ContentResponse>(responseStream, static r => r.Kvs);
+            responseStream = new YamlResponseWriter<ContentResponse>(responseStream, static r => r.Kvs);
         var cost = PageBytes(request.RangeEnd) + YamlBytes(request.Yaml);
         return AnswerAsync(context, ToRead(request.Key, request.RangeEnd), cost, async read =>
         {
@@ -182,7 +179,7 @@ public sealed partial class HistoryStreams(
         Func<T, IEnumerable<Change>> changesOf
     ) =>
         isYaml
-            ? new YamlStream<T>(stream, message =>
+            ? new YamlResponseWriter<T>(stream, message =>
                 changesOf(message).SelectMany(change => new[] { change.Before, change.After })
             )
             : stream;
@@ -194,7 +191,7 @@ public sealed partial class HistoryStreams(
 
     int RangePageBytes => (int)Math.Min(options.Memory.Answers, HistoryReader.PageBytesMax);
 
-    static void RequireOrder(ReadMoment from, ReadMoment to)
+    static void RequireOrder(ResolvedRevision from, ResolvedRevision to)
     {
         if (from.Revision > to.Revision)
             throw new RpcException(
@@ -243,7 +240,7 @@ public sealed partial class HistoryStreams(
         ServerCallContext context,
         RequiredAccess required,
         long cost,
-        Func<HistoryReading, Task> answer
+        Func<HistoryContext, Task> answer
     )
     {
         using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime);
@@ -252,7 +249,10 @@ public sealed partial class HistoryStreams(
             var error = await loop.ReadIndexAsync(client.Ended);
             if (error != StoreError.None)
                 throw StatusMapping.ToException(error);
-            using var memory = new HeldMemory(sharing.Memory, ConnectedClient.Of(context.GetHttpContext()).Memory);
+            using var memory = new ResponseReservation(
+                sharing.Memory,
+                ConnectedClient.Of(context.GetHttpContext()).Memory
+            );
             await memory.HoldAsync(4L * options.RequestBytesMax + cost, client.Ended);
             using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
             // After the view was taken: who had lost a permission by then reads nothing written since.

@@ -336,7 +336,7 @@ static class ServerOptionsReader
     {
         // Uri would escape them, but the text itself is stored, for example as a line of the file "peers".
         if (text.Any(char.IsControl))
-            return $"'{HiddenCharacters.Shown(text)}' in {source} contains a control character";
+            return $"'{ControlCharacters.Escape(text)}' in {source} contains a control character";
         if (UnixSockets.IsUnix(text))
             return UnixSockets.PathBytesOf(text) switch
             {

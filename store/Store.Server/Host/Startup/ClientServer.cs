@@ -223,8 +223,8 @@ sealed class ClientServer : IAsyncDisposable
         services.AddSingleton<LeaseKeepAlives>();
         services.AddSingleton<RangeStreams>();
         services.AddSingleton<SnapshotStreams>();
-        services.AddSingleton<WaitingAgents>();
-        services.AddSingleton<BackupStreams>();
+        services.AddSingleton<AgentPool>();
+        services.AddSingleton<BackupService>();
         services.AddSingleton<HistoryStreams>();
         services.AddSingleton<HealthService>();
         services.AddSingleton(new ReflectionServiceImpl(EtcdServices.WithHealth));
@@ -314,7 +314,7 @@ sealed class ClientServer : IAsyncDisposable
             static application => application.MapGrpcService<ElectionObservers>(),
             static application => application.MapGrpcService<RangeStreams>(),
             static application => application.MapGrpcService<SnapshotStreams>(),
-            static application => application.MapGrpcService<BackupStreams>(),
+            static application => application.MapGrpcService<BackupService>(),
             static application => application.MapGrpcService<HistoryStreams>(),
             static application => application.MapGrpcService<HealthService>(),
             static application => application.MapGrpcService<ReflectionServiceImpl>(),

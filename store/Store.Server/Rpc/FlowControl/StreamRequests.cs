@@ -25,7 +25,7 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
     static readonly FrozenDictionary<string, CallKind> Methods = EtcdServices
         .WithHealth.Concat([
             Protocol.Backup.Backup.Descriptor,
-            Protocol.History.History.Descriptor,
+            Protocol.History.HistoryService.Descriptor,
             Grpc.Reflection.V1.ServerReflection.Descriptor,
             Grpc.Reflection.V1Alpha.ServerReflection.Descriptor,
         ])

@@ -27,7 +27,7 @@ sealed class Listener
         "v3lockpb.Lock",
         "v3electionpb.Election",
         "storecluster.backup.Backup",
-        "storecluster.history.History",
+        "storecluster.history.HistoryService",
         "grpc.health.v1.Health",
         "grpc.reflection.v1.ServerReflection",
         "grpc.reflection.v1alpha.ServerReflection",

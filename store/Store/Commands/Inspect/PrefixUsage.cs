@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.Server;
@@ -44,7 +45,7 @@ sealed record PrefixUsage(string Prefix, long Keys, long Bytes)
         }
         return
         [
-            .. uses.Select(use => new PrefixUsage(HiddenCharacters.Shown(use.Key), use.Value.Keys, use.Value.Bytes))
+            .. uses.Select(use => new PrefixUsage(ControlCharacters.Escape(use.Key), use.Value.Keys, use.Value.Bytes))
                 .OrderByDescending(use => use.Bytes),
         ];
     }

@@ -31,7 +31,7 @@ static class HistoryCommand
         CommandArguments? given = null;
         try
         {
-            MomentText.RequireOneWord(arguments);
+            PointInTimeSyntax.RequireOneWord(arguments);
             given = CommandArguments.Parse("store " + name, arguments[1..], FlagsOf(name), Booleans, (first, second) =>
                 ToSecond(name, first, second)
             );
@@ -52,8 +52,8 @@ static class HistoryCommand
                 "history" => await HistoryReports.ChangesAsync(asked),
                 "diff" => await HistoryReports.DifferenceAsync(asked),
                 "show" => await HistoryReports.ShowAsync(asked),
-                "restore" => await RestoreDialogue.RestoreAsync(asked),
-                _ => await RestoreDialogue.RevertAsync(asked),
+                "restore" => await RestoreCommands.RestoreAsync(asked),
+                _ => await RestoreCommands.RevertAsync(asked),
             };
         }
         catch (ConfigurationException exception)
@@ -62,7 +62,7 @@ static class HistoryCommand
         }
         catch (Exception exception) when (exception is BackupException or RpcException)
         {
-            await error.WriteLineAsync($"store {name}: {await MemberTrouble.TellAsync(exception, given!)}");
+            await error.WriteLineAsync($"store {name}: {await ConnectionErrors.TellAsync(exception, given!)}");
         }
         return 1;
     }
@@ -88,7 +88,7 @@ static class HistoryCommand
             _ => "--to",
         };
         return name == "revert" ? $"name one revision: store revert {first}, and then store revert {second}"
-            : MomentText.Is(second) ? $"did you mean {flag} {second}?"
+            : PointInTimeSyntax.Is(second) ? $"did you mean {flag} {second}?"
             : $"there are two names, '{first}' and '{second}'; name one, or what both begin with and --prefix";
     }
 }

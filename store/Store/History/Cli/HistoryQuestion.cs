@@ -45,28 +45,30 @@ sealed record HistoryQuestion(
     }
 
     /// <summary>Null when none of these flags was given, which mean the same.</summary>
-    public Moment? Moment(params ReadOnlySpan<string> flags)
+    public PointInTime? PointInTime(params ReadOnlySpan<string> flags)
     {
         foreach (var flag in flags)
             if (Given.TextOrNull(flag) is { } text)
             {
-                var moment = MomentText.Parse("--" + flag, text, Now, out var isOfYesterday);
+                var moment = PointInTimeSyntax.Parse("--" + flag, text, Now, out var isOfYesterday);
                 if (isOfYesterday)
-                    Notes.WriteLine($"{text} is still to come today: this is {MomentText.Time(moment.TimeMs, Now)}.");
+                    Notes.WriteLine(
+                        $"{text} is still to come today: this is {PointInTimeSyntax.Time(moment.TimeMs, Now)}."
+                    );
                 return moment;
             }
         return null;
     }
 
-    public Moment Required(params ReadOnlySpan<string> flags) =>
-        Moment(flags)
+    public PointInTime Required(params ReadOnlySpan<string> flags) =>
+        PointInTime(flags)
         ?? throw new ConfigurationException(
             $"--{flags[0]} is missing: a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z)"
         );
 
     /// <summary>A login that has run out is made anew before the first answer has come.</summary>
     public async IAsyncEnumerable<T> AskAsync<T>(
-        Func<History.HistoryClient, Metadata, AsyncServerStreamingCall<T>> question
+        Func<HistoryService.HistoryServiceClient, Metadata, AsyncServerStreamingCall<T>> question
     )
     {
         var (call, hasAny) = await Client.AskAsync(

@@ -21,12 +21,12 @@ static class HistoryReports
         {
             Key = asked.Key,
             RangeEnd = asked.RangeEnd,
-            Since = asked.Moment("since", "from"),
+            Since = asked.PointInTime("since", "from"),
             DeletionsOnly = asked.Given.Has("deleted"),
             Limit = asked.Given.Number("limit") ?? 0,
             WithBackups = true,
         };
-        ReadMoment? since = null;
+        ResolvedRevision? since = null;
         var count = 0L;
         var (revision, ofRevision) = (0L, 0);
         await foreach (var answer in asked.AskAsync((history, headers) => history.Changes(request, headers)))
@@ -37,7 +37,7 @@ static class HistoryReports
                 continue;
             }
             since = answer.Since ?? since;
-            var column = ChangeLines.ColumnOf(answer.Changes);
+            var column = ChangeFormat.ColumnOf(answer.Changes);
             foreach (var change in answer.Changes)
             {
                 if (change.Position.Revision != revision)
@@ -46,7 +46,7 @@ static class HistoryReports
                     (revision, ofRevision) = (change.Position.Revision, 0);
                 }
                 if (ofRevision++ < ShownOfRevision)
-                    await asked.Out.WriteLineAsync(ChangeLines.Of(change, column, asked.Now));
+                    await asked.Out.WriteLineAsync(ChangeFormat.Of(change, column, asked.Now));
                 count++;
             }
             if (answer.More)
@@ -56,7 +56,7 @@ static class HistoryReports
         if (count == 0 && !isJson)
             await asked.Out.WriteLineAsync(
                 "Nothing was written there, as far as this store's history goes back."
-                    + await NameHint.OfAsync(asked, missing: request.Since is null ? "--since" : null)
+                    + await KeySuggestions.OfAsync(asked, missing: request.Since is null ? "--since" : null)
             );
         if (since?.Source == Source.Backup && !isJson)
             await asked.Out.WriteLineAsync(
@@ -78,7 +78,7 @@ static class HistoryReports
             Key = asked.Key,
             RangeEnd = asked.RangeEnd,
             From = asked.Required("from", "since"),
-            To = asked.Moment("to", "at"),
+            To = asked.PointInTime("to", "at"),
             CountOnly = isStat,
         };
         DifferenceResponse? first = null;
@@ -94,18 +94,20 @@ static class HistoryReports
             first ??= answer;
             isUnknown |= answer.Changes.Any(change => change.TimeMs == 0);
             if (held is null)
-                ChangeLines.Write(asked, answer.Changes);
+                ChangeFormat.Write(asked, answer.Changes);
             held?.AddRange(answer.Changes);
             if (answer.Totals is { } totals)
                 await asked.Out.WriteLineAsync(Head(asked, first, request.To) + ": " + Sum(totals, isStat));
             if (held is not null && (held.Count > HeldMax || answer.Totals is not null))
             {
-                ChangeLines.Write(asked, held);
+                ChangeFormat.Write(asked, held);
                 held = null;
             }
         }
         if (first is { Changes.Count: 0 } && !isStat)
-            await asked.Out.WriteAsync(await NameHint.OfAsync(asked) is { Length: > 0 } hint ? hint.Trim() + "\n" : "");
+            await asked.Out.WriteAsync(
+                await KeySuggestions.OfAsync(asked) is { Length: > 0 } hint ? hint.Trim() + "\n" : ""
+            );
         // An argument may be an age that is older than the store, as in the help's own example.
         if (first is not null && IsBeforeAll(first))
             await asked.Out.WriteLineAsync(
@@ -137,7 +139,7 @@ static class HistoryReports
         }
         if (found || output == "json")
             return 0;
-        var hint = await NameHint.OfAsync(asked);
+        var hint = await KeySuggestions.OfAsync(asked);
         throw new ConfigurationException(
             $"'{asked.Name}' was not there then; see store history {asked.Name}{(hint.Length > 0 ? "." : "")}{hint}"
         );
@@ -146,7 +148,7 @@ static class HistoryReports
     static async Task WriteAsync(HistoryQuestion asked, Protocol.Mvccpb.KeyValue keyValue, bool isRaw)
     {
         if (!isRaw && !asked.RangeEnd.IsEmpty)
-            await asked.Out.WriteLineAsync("# " + ChangeLines.Key(keyValue.Key));
+            await asked.Out.WriteLineAsync("# " + ChangeFormat.Key(keyValue.Key));
         if (!isRaw && YamlOf(asked, keyValue) is { } yaml)
         {
             await asked.Out.WriteAsync((asked.RangeEnd.IsEmpty ? "" : "---\n") + yaml);
@@ -155,7 +157,7 @@ static class HistoryReports
         if (!isRaw && !Console.IsOutputRedirected)
         {
             // A terminal obeys what is written to it.
-            await asked.Out.WriteLineAsync(HiddenCharacters.Shown(keyValue.Value.ToStringUtf8(), kept: "\n\t"));
+            await asked.Out.WriteLineAsync(ControlCharacters.Escape(keyValue.Value.ToStringUtf8(), kept: "\n\t"));
             return;
         }
         await asked.Out.FlushAsync();
@@ -172,9 +174,9 @@ static class HistoryReports
         var read = KubernetesObject.Read(keyValue.Value, KubernetesObject.NodesMax, out var isTooLarge);
         if (read is null && !isTooLarge)
             return null;
-        if (read is not null && Yaml.Of(read) is { } yaml)
+        if (read is not null && YamlWriter.Write(read) is { } yaml)
             return yaml;
-        var problem = $"{ChangeLines.Key(keyValue.Key)} is too large to show as YAML; -o raw prints the stored value";
+        var problem = $"{ChangeFormat.Key(keyValue.Key)} is too large to show as YAML; -o raw prints the stored value";
         // The other keys of a range are still shown.
         return asked.RangeEnd.IsEmpty ? throw new ConfigurationException(problem) : $"# {problem}\n";
     }
@@ -188,7 +190,7 @@ static class HistoryReports
             );
     }
 
-    static string Head(HistoryQuestion asked, DifferenceResponse answer, Moment? to) =>
+    static string Head(HistoryQuestion asked, DifferenceResponse answer, PointInTime? to) =>
         $"{asked.Title}"
         + $"  {(IsBeforeAll(answer) ? "before the first write" : $"revision {Told(answer.From, asked.Now)}")} ->"
         + " "
@@ -197,12 +199,12 @@ static class HistoryReports
     static bool IsBeforeAll(DifferenceResponse answer) => answer.From is { Revision: 1, Source: not Source.Backup };
 
     /// <summary>With its backup, where it is not from the store's own history.</summary>
-    public static string Told(ReadMoment moment, DateTimeOffset now)
+    public static string Told(ResolvedRevision moment, DateTimeOffset now)
     {
         var backup = moment.Source == Source.Backup ? $", from backup {moment.Backup}" : "";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{moment.Revision} ({MomentText.Time(moment.TimeMs, now)}{backup})"
+            $"{moment.Revision} ({PointInTimeSyntax.Time(moment.TimeMs, now)}{backup})"
         );
     }
 

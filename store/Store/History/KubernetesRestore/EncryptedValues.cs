@@ -23,7 +23,7 @@ static class EncryptedValues
         foreach (var (folder, header) in headers)
             if (await HeaderOfNeighboursAsync(asked, folder) is { } today && today != header)
                 throw new ConfigurationException(
-                    $"what was below {HiddenCharacters.Shown(folder)} is encrypted with {header}, and what is"
+                    $"what was below {ControlCharacters.Escape(folder)} is encrypted with {header}, and what is"
                         + $" there now with {today}: "
                         + "the API server may not be able to read it, nor anything beside it. Nothing was written"
                 );
@@ -50,7 +50,7 @@ static class EncryptedValues
         foreach (var folder in changes.GroupBy(change => ParentOf(change.Key.ToStringUtf8())))
         {
             var isWhole = folder.Key.StartsWith(asked.Name, StringComparison.Ordinal);
-            var place = ShellWord.Of(isWhole ? folder.Key : asked.Name);
+            var place = ShellQuoting.Of(isWhole ? folder.Key : asked.Name);
             var prefix = !isWhole && asked.Given.Has("prefix") ? " --prefix" : "";
             var deleted = folder.All(change => change.Kind == ChangeKind.Created) ? " --only-deleted" : "";
             yield return $"store restore {place}{prefix} --to {then}{deleted} --raw";
@@ -69,7 +69,7 @@ static class EncryptedValues
         var end = 0;
         for (var parts = 0; parts < PartsOfHeader && end < value.Length; end++)
             parts += value[end] == ':' ? 1 : 0;
-        return HiddenCharacters.Shown(Encoding.UTF8.GetString(value.Span[..end]));
+        return ControlCharacters.Escape(Encoding.UTF8.GetString(value.Span[..end]));
     }
 
     /// <summary>Null where there are none that tell.</summary>

@@ -9,7 +9,7 @@ namespace Store;
 /// </summary>
 /// <remarks>The API server registers an APIService for every group version that it serves, and a
 /// CustomResourceDefinition lists its served versions, so the store itself has the discovery information.</remarks>
-sealed class ServedVersions(HistoryQuestion asked, NeededDefinitions definitions)
+sealed class ServedVersions(HistoryQuestion asked, RequiredCrds definitions)
 {
     const string ApiServices = "/registry/apiregistration.k8s.io/apiservices/";
 

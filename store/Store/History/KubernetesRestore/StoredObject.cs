@@ -10,7 +10,7 @@ namespace Store;
 readonly record struct StoredObject(bool IsThere, JsonObject? Content)
 {
     /// <param name="moment">Null for now.</param>
-    public static async Task<StoredObject> ReadAsync(HistoryQuestion asked, string key, Moment? moment)
+    public static async Task<StoredObject> ReadAsync(HistoryQuestion asked, string key, PointInTime? moment)
     {
         var request = new ContentRequest { Key = ByteString.CopyFromUtf8(key), At = moment };
         var found = default(StoredObject);

@@ -71,7 +71,7 @@ function App() {
     const follow = () => setPlace(place());
     addEventListener('hashchange', follow);
     // Whether one has to log in is found out by asking for something.
-    call('history/reach').then(() => setUser(userName()), error => setUser(error.needsLogin ? null : userName()));
+    call('history/bounds').then(() => setUser(userName()), error => setUser(error.needsLogin ? null : userName()));
     return () => removeEventListener('hashchange', follow);
   }, []);
   // What somebody was writing stays on the page meanwhile.

@@ -36,11 +36,11 @@ function Taken({ title, backup }) {
     </tr>`;
 }
 
-const told = ({ failed, problem, took_ms: took, revision }) =>
+const told = ({ failed, problem, duration_ms: took, revision }) =>
   failed ? html`<span class="bad">It failed. ${problem}</span>` : `Revision ${count(revision)} was restored for practice in ${(took / 1000).toFixed(1)} s`;
 
 function Known({ backups }) {
-  const { last_drill: drill, last_failure: failure, unusable = [] } = backups;
+  const { last_verification: drill, last_failure: failure, unusable = [] } = backups;
   const isOver = Number(failure?.time_ms) < Number(backups.recoverable_to_ms);
   return html`
     <div class="sheet">
@@ -51,7 +51,7 @@ function Known({ backups }) {
     <table>
       <tbody>
         <${Taken} title="Last full backup" backup=${backups.last_full} />
-        <${Taken} title="Last delta" backup=${backups.last_delta} />
+        <${Taken} title="Last delta" backup=${backups.last_incremental} />
         <tr>
           <th scope="row">Last drill</th>
           <td class="word">${drill ? html`<${Moment} at=${drill.time_ms} />` : 'none yet'}</td>
@@ -64,8 +64,8 @@ function Known({ backups }) {
         </tr>
         <tr>
           <th scope="row">Kept</th>
-          <td>${several(backups.fulls, 'full backup')}</td>
-          <td>${several(backups.deltas, 'delta')}${backups.location && html`, at <code>${backups.location}</code>`}</td>
+          <td>${several(backups.full_backups, 'full backup')}</td>
+          <td>${several(backups.incremental_backups, 'delta')}${backups.location && html`, at <code>${backups.location}</code>`}</td>
         </tr>
       </tbody>
     </table>
@@ -77,9 +77,9 @@ export function Backups() {
   return html`
     <h1>Backups</h1>
     <${Failure} error=${error} />
-    ${value?.unknown && html`
-      <p class="failure" role="alert">Nothing is known of backups here: ${value.unknown}.</p>
+    ${value?.unavailable_reason && html`
+      <p class="failure" role="alert">Nothing is known of backups here: ${value.unavailable_reason}.</p>
       <p>If an agent runs beside another member, open the console there. To start one here, see <code>store agent --help</code>.</p>
       <p>Without backups you can go back only as far as <a href="#overview/">this member's own history</a>, and nothing brings back a cluster whose disks are lost.</p>`}
-    ${value && !value.unknown && html`<${Known} backups=${value} />`}`;
+    ${value && !value.unavailable_reason && html`<${Known} backups=${value} />`}`;
 }

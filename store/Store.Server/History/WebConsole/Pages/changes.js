@@ -20,7 +20,7 @@ function useWrites(fields, onWrite) {
 }
 
 async function read(fields, deletionsOnly, pages, older, signal) {
-  const { oldest } = await call('history/reach', {}, signal);
+  const { oldest } = await call('history/bounds', {}, signal);
   const found = { changes: [], more: false, oldest };
   for (let page = 0; page < pages && (page === 0 || found.more); page++) {
     const before = found.changes.at(-1)?.position;

@@ -30,7 +30,7 @@ function momentOf(text) {
 
 /** Ten minutes ago, or the beginning of what this store remembers. */
 async function firstMoment(signal) {
-  const { oldest } = await call('history/reach', {}, signal);
+  const { oldest } = await call('history/bounds', {}, signal);
   return Number(oldest.time_ms) > Date.now() - 10 * UNITS.m * 1000 ? String(oldest.revision) : '10m';
 }
 

@@ -8,13 +8,13 @@ const SECONDS = 2;
 const POINTS = 60;
 
 const readAll = async signal => {
-  const [members, status, alarms, reach] = await Promise.all([
+  const [members, status, alarms, bounds] = await Promise.all([
     call('cluster/member/list', {}, signal),
     call('maintenance/status', {}, signal),
     call('maintenance/alarm', { action: 'GET' }, signal),
-    call('history/reach', {}, signal),
+    call('history/bounds', {}, signal),
   ]);
-  return { members: members.members, status, alarms: alarms.alarms ?? [], reach };
+  return { members: members.members, status, alarms: alarms.alarms ?? [], bounds };
 };
 
 /** How fast sums grow, and how large others are, over the last two minutes. */
@@ -45,7 +45,7 @@ export function Overview({ user }) {
   const { rate, level } = useRates();
   const { value: backups } = useBackups();
   if (!value) return html`<${Failure} error=${error} />`;
-  const { members, status, alarms, reach } = value;
+  const { members, status, alarms, bounds } = value;
   const perSecond = number => `${Math.round(number).toLocaleString()} a second`;
   return html`
     <h1>Overview</h1>
@@ -72,8 +72,8 @@ export function Overview({ user }) {
     </table>
     <dl>
       <dt>Data</dt><dd>${size(status.dbSizeInUse)} in use, ${size(status.dbSize)} on disk${status.dbSizeQuota > 0 ? `, quota ${size(status.dbSizeQuota)}` : ''}</dd>
-      <dt>History</dt><dd>back to ${time(reach.oldest.time_ms)} (revision ${count(reach.oldest.revision)})</dd>
-      <dt><a href="#backups/">Backups</a></dt><dd>${backups && (backups.unknown || html`<${Window} backups=${backups} />`)}</dd>
+      <dt>History</dt><dd>back to ${time(bounds.oldest.time_ms)} (revision ${count(bounds.oldest.revision)})</dd>
+      <dt><a href="#backups/">Backups</a></dt><dd>${backups && (backups.unavailable_reason || html`<${Window} backups=${backups} />`)}</dd>
       <dt>Version</dt><dd>etcd ${status.version}</dd>
     </dl>`;
 }

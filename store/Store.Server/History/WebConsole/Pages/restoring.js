@@ -51,12 +51,12 @@ function Kept({ kept, all, onRevert }) {
 }
 
 /** What will be written, and what will not. */
-function Plan({ totals: { put_back, changed, deleted, kept: all, skipped, remade }, kept, onRevert }) {
+function Plan({ totals: { recreated, changed, deleted, kept: all, leased, ephemeral }, kept, onRevert }) {
   const told = (...parts) => parts.filter(([number]) => Number(number)).map(([number, what]) => `${what} ${count(number)}`).join(', ');
-  const written = told([put_back, 'put back'], [changed, 'change'], [deleted, 'delete']);
+  const written = told([recreated, 'put back'], [changed, 'change'], [deleted, 'delete']);
   const left = [
-    [skipped, 'hangs on a lease, and is left alone', 'hang on leases, and are left alone'],
-    [remade, 'is made anew by Kubernetes itself', 'are made anew by Kubernetes itself'],
+    [leased, 'hangs on a lease, and is left alone', 'hang on leases, and are left alone'],
+    [ephemeral, 'is made anew by Kubernetes itself', 'are made anew by Kubernetes itself'],
   ].filter(([number]) => Number(number));
   return html`
     <p><strong>${written ? `This will ${written}.` : 'There is nothing to write.'}</strong></p>
@@ -85,7 +85,7 @@ function commandOf({ key, range_end: end, only_deleted: onlyDeleted }, { to, tot
 
 /** Objects go back the way they came: a key that is written here goes past admission, quotas and controllers. */
 function Objects({ request, plan }) {
-  const { put_back: back, changed, deleted: extra } = plan.totals;
+  const { recreated: back, changed, deleted: extra } = plan.totals;
   return html`
     ${(back > 0 || changed > 0) && html`
       <p>A Kubernetes keeps these objects here. Put them back through its API server:</p>
@@ -105,7 +105,7 @@ export function RestoreDialog({ title, path, requests, below, onClose, onDone, o
   const plan = useTask(signal => ask(path, requests.map(request => ({ ...request, dry_run: true, yaml: true })), signal), [attempt]);
   const totals = plan.value?.totals ?? {};
   const hasObjects = plan.value?.objects > 0;
-  const isEmpty = !['put_back', 'changed', 'deleted'].some(name => totals[name]);
+  const isEmpty = !['recreated', 'changed', 'deleted'].some(name => totals[name]);
 
   const write = async () => {
     setState({ ...state, busy: true });

@@ -1,0 +1,136 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.Extensions.Hosting;
+using Store.Protocol.Backup;
+using Store.State;
+using Store.Storage;
+
+namespace Store.Server;
+
+/// <summary>
+/// The snapshot stream for the backup agent: linearizable, with what the agent has to know of the moment, and without
+/// the rows that it has already. Like <see cref="SnapshotStreams"/> it holds little in memory, and no writer waits for
+/// it.
+/// </summary>
+public sealed class BackupService(
+    ReplicaLoop loop,
+    MemberIdentity identity,
+    AccessControl access,
+    LeaderLoss leaderLoss,
+    IHostApplicationLifetime lifetime,
+    AgentPool agents,
+    Sharing sharing,
+    TimeProvider time
+) : Backup.BackupBase
+{
+    public override async Task Copy(
+        CopyRequest request,
+        IServerStreamWriter<CopyResponse> responseStream,
+        ServerCallContext context
+    )
+    {
+        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
+        await access.RequireAsync(context, RequiredAccess.BackUp);
+        try
+        {
+            if (await loop.ReadIndexAsync(client.Ended) is not StoreError.None and var notReady)
+                throw StatusMapping.ToException(notReady);
+            using var turn = await sharing.SnapshotsOf(context.GetHttpContext()).EnterAsync(client.Ended);
+            using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
+            client.Authorization.Require();
+            var now = TimedRevision.After(view.Times.Last(view.View.Revision), view.View.Revision, loop.Clock);
+            var after = new Revision(request.AfterRevision);
+            var refused = Refusal(view.View, after);
+            if (refused != StoreError.None && !request.Whole)
+                throw StatusMapping.ToException(refused);
+            var buckets = EtcdBackend.Of(view, request.Whole ? Revision.None : after);
+            using var layout = await MeasureAsync(buckets, request.BytesPerSecond, client.Ended);
+            var hash = request.WithHash ? await Task.Run(view.HashKv, client.Ended) : default(uint?);
+            var head = Head(view, layout, now);
+            if (hash is { } known)
+                head.KvHash = known;
+            if (refused == StoreError.None)
+                head.AfterMark = view.MarkOf(after);
+            await responseStream.WriteAsync(new() { Head = head }, client.Ended);
+            await SnapshotStreams.SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, _) =>
+                sharing.SnapshotPatience.SendAsync(responseStream.WriteAsync(Response(blob), client.Ended))
+            );
+        }
+        catch (OperationCanceledException) when (client.Ended.IsCancellationRequested)
+        {
+            throw StatusMapping.ToException(
+                context.CancellationToken.IsCancellationRequested
+                    ? StoreError.RequestCanceled
+                    : client.WhyEnded ?? StoreError.RequestCanceled
+            );
+        }
+    }
+
+    public override async Task<RoleResponse> Role(RoleRequest request, ServerCallContext context)
+    {
+        await access.RequireAsync(context, RequiredAccess.Authenticated);
+        return new() { Name = AuthView.Backup };
+    }
+
+    public override async Task<ClusterResponse> Cluster(ClusterRequest request, ServerCallContext context)
+    {
+        await access.RequireAsync(context, RequiredAccess.BackUp);
+        return new() { ClusterId = identity.ClusterId, Incarnation = loop.View.Cluster.Incarnation };
+    }
+
+    public override async Task ServeQueries(
+        IAsyncStreamReader<AgentResponse> requestStream,
+        IServerStreamWriter<AgentQuery> responseStream,
+        ServerCallContext context
+    )
+    {
+        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
+        await access.RequireAsync(context, RequiredAccess.BackUp);
+        await agents.HoldAsync(requestStream, responseStream, () => client.Authorization.IsValid, client.Ended);
+    }
+
+    /// <summary>Goes through everything: not on the connection's turn, and, where it is to take its time, on a thread
+    /// that may sleep.</summary>
+    Task<BoltLayout> MeasureAsync(IReadOnlyList<BackendBucket> buckets, long bytesPerSecond, CancellationToken ended) =>
+        bytesPerSecond <= 0
+            ? Task.Run(() => BoltImage.Measure(buckets, ended, sharing.SnapshotBufferBytes), ended)
+            : Task.Factory.StartNew(
+                () =>
+                    BoltImage.Measure(
+                        new ReadingPace(bytesPerSecond, time, ended).Hold(buckets),
+                        ended,
+                        sharing.SnapshotBufferBytes
+                    ),
+                ended,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
+
+    static StoreError Refusal(StateView view, Revision after) =>
+        after > view.Revision ? StoreError.FutureRevision
+        : after.Value > 0 && after < view.Compacted ? StoreError.Compacted
+        : StoreError.None;
+
+    CopyHead Head(PinnedView pinned, BoltLayout layout, TimedRevision now)
+    {
+        var view = pinned.View;
+        return new()
+        {
+            ClusterId = identity.ClusterId,
+            MemberId = identity.MemberId.Value,
+            AppliedIndex = view.Applied.Value,
+            Revision = view.Revision.Value,
+            CompactRevision = view.Compacted.Value,
+            Mark = pinned.MarkOf(view.Revision),
+            SizeBytes = layout.SizeBytes + SnapshotStreams.HashBytes,
+            TimeMs = now.TimeMs,
+            ClockEpoch = now.Epoch,
+            ClockOffsetMs = now.OffsetMs,
+            Version = ServerVersion.Own,
+            Incarnation = view.Cluster.Incarnation,
+        };
+    }
+
+    /// <summary>The blob is on its way when the write returns, and its memory may be used again.</summary>
+    static CopyResponse Response(ReadOnlyMemory<byte> blob) => new() { Blob = UnsafeByteOperations.UnsafeWrap(blob) };
+}
