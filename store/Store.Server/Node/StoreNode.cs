@@ -107,9 +107,9 @@ public sealed class StoreNode : IAsyncDisposable
             logger,
             path,
             before.AllocatedBytes,
-            SizeText.Of(before.AllocatedBytes),
+            ByteSize.Of(before.AllocatedBytes),
             before.InUseBytes,
-            SizeText.Of(before.InUseBytes)
+            ByteSize.Of(before.InUseBytes)
         );
         Volatile.Read(ref engine).Compact();
         var after = Size;
@@ -118,10 +118,10 @@ public sealed class StoreNode : IAsyncDisposable
             path,
             after.AllocatedBytes - before.AllocatedBytes,
             after.AllocatedBytes,
-            SizeText.Of(after.AllocatedBytes),
+            ByteSize.Of(after.AllocatedBytes),
             after.InUseBytes - before.InUseBytes,
             after.InUseBytes,
-            SizeText.Of(after.InUseBytes),
+            ByteSize.Of(after.InUseBytes),
             GoDuration.Format(time.GetElapsedTime(started))
         );
         Log.DefragmentFinished(logger);
@@ -137,9 +137,9 @@ public sealed class StoreNode : IAsyncDisposable
             revision.Value,
             GoDuration.Format(took),
             size.AllocatedBytes,
-            SizeText.Of(size.AllocatedBytes),
+            ByteSize.Of(size.AllocatedBytes),
             size.InUseBytes,
-            SizeText.Of(size.InUseBytes)
+            ByteSize.Of(size.InUseBytes)
         );
     }
 

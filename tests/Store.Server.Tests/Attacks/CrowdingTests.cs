@@ -45,7 +45,7 @@ public sealed class CrowdingTests
         var made = 0;
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var hold = new ManualResetEventSlim();
-        var page = new SharedPage(() =>
+        var page = new CoalescedPage(() =>
         {
             made++;
             begun.TrySetResult();

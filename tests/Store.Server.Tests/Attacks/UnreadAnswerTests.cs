@@ -52,7 +52,7 @@ public sealed class UnreadAnswerTests
     [Fact]
     public async Task Whoever_asks_for_pages_and_never_reads_them_loses_the_connection()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--answer-timeout=1s");
+        await using var store = await StoreUnderTest.StartAsync(Token, "--client-io-timeout=1s");
         using var client = new TcpClient { ReceiveBufferSize = 4096 };
         await client.ConnectAsync(IPAddress.Loopback, store.ClientPort, Token);
         const string Request = "GET /console/preact.js HTTP/1.1\r\nHost: store\r\n\r\n";
@@ -66,7 +66,7 @@ public sealed class UnreadAnswerTests
     [InlineData("Observe")]
     public async Task What_a_leader_proclaims_does_not_lie_there_for_ever(string method)
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--answer-timeout=1s");
+        await using var store = await StoreUnderTest.StartAsync(Token, "--client-io-timeout=1s");
         using var channel = GrpcChannel.ForAddress(store.Url);
         await PutAsync(channel, "e/1");
         using var http = TlsClientTests.Http(null);
@@ -86,7 +86,7 @@ public sealed class UnreadAnswerTests
     [Fact]
     public async Task Snapshots_that_nobody_reads_make_room_for_one_that_somebody_does()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--answer-timeout=1s");
+        await using var store = await StoreUnderTest.StartAsync(Token, "--client-io-timeout=1s");
         using var channel = GrpcChannel.ForAddress(store.Url, new() { MaxReceiveMessageSize = null });
         await PutAsync(channel, "a");
         var maintenance = new Maintenance.MaintenanceClient(channel);

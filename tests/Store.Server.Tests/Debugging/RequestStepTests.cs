@@ -49,7 +49,7 @@ public sealed class RequestStepTests
     [Fact]
     public void A_read_that_had_to_wait_for_its_turn_says_so()
     {
-        var request = new RunningRequests().Enter("/etcdserverpb.KV/Range", Client.Nobody, At(0));
+        var request = new RunningRequests().Enter("/etcdserverpb.KV/Range", Client.Anonymous, At(0));
         request.Enter(RequestSteps.Turn, At(0));
         request.Enter(RequestSteps.Leader, At(300));
         request.Enter(RequestSteps.Reading, At(301));
@@ -63,7 +63,7 @@ public sealed class RequestStepTests
     [Fact]
     public void A_message_that_comes_slowly_keeps_nobody_else_waiting()
     {
-        var request = new RunningRequests().Enter("/etcdserverpb.KV/Txn", Client.Nobody, At(0));
+        var request = new RunningRequests().Enter("/etcdserverpb.KV/Txn", Client.Anonymous, At(0));
         Assert.Equal(RequestSteps.Receiving, request.Step);
         request.Enter(RequestSteps.Working, At(5_000));
         request.Enter(RequestSteps.Leader, At(5_000));
@@ -244,7 +244,7 @@ public sealed class RequestStepTests
         var message = new PutRequest { Key = ByteString.CopyFromUtf8("/pieces") }.ToByteArray();
         var first = new Piece(message.AsMemory(0, 3), null);
         var last = new Piece(message.AsMemory(3), first);
-        var request = new RunningRequests().Enter("/etcdserverpb.KV/Put", Client.Nobody, At(0));
+        var request = new RunningRequests().Enter("/etcdserverpb.KV/Put", Client.Anonymous, At(0));
         request.Take(new(first, 0, last, last.Memory.Length));
         Assert.Equal("/pieces", request.Key);
     }
@@ -286,14 +286,14 @@ public sealed class RequestStepTests
     /// <summary>A put that came at once, and was handed to the loop at once.</summary>
     static RunningRequest Proposed()
     {
-        var request = new RunningRequests().Enter("/etcdserverpb.KV/Put", Client.Nobody, At(0));
+        var request = new RunningRequests().Enter("/etcdserverpb.KV/Put", Client.Anonymous, At(0));
         request.Enter(RequestSteps.Leader, At(0));
         return request;
     }
 
     static RunningRequest Request(string path, IMessage message)
     {
-        var request = new RunningRequests().Enter(path, Client.Nobody, At(0));
+        var request = new RunningRequests().Enter(path, Client.Anonymous, At(0));
         request.Take(new(message.ToByteArray()));
         return request;
     }

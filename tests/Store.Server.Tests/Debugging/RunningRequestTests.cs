@@ -8,9 +8,9 @@ public sealed class RunningRequestTests
     public void Those_that_run_are_listed_the_oldest_first_and_those_that_have_ended_are_not()
     {
         var running = new RunningRequests();
-        running.Enter("/young", Client.Nobody, 3_000_000_000);
-        var ended = running.Enter("/ended", Client.Nobody, 2_000_000_000);
-        running.Enter("/old", Client.Nobody, 1_000_000_000);
+        running.Enter("/young", Client.Anonymous, 3_000_000_000);
+        var ended = running.Enter("/ended", Client.Anonymous, 2_000_000_000);
+        running.Enter("/old", Client.Anonymous, 1_000_000_000);
         ended.End();
         Assert.Equal(["/old", "/young"], Methods(running));
     }
@@ -21,7 +21,7 @@ public sealed class RunningRequestTests
         var running = new RunningRequests();
         var all = Enumerable
             .Range(0, RunningRequests.ListedMax + 10)
-            .Select(i => running.Enter("/a", Client.Nobody, i + 1))
+            .Select(i => running.Enter("/a", Client.Anonymous, i + 1))
             .ToList();
         Assert.Equal(RunningRequests.ListedMax, Methods(running).Count());
         all.ForEach(request => request.End());
@@ -34,7 +34,7 @@ public sealed class RunningRequestTests
         var running = new RunningRequests();
         await Parallel.ForAsync(0, 100_000, TestContext.Current.CancellationToken, async (i, _) =>
         {
-            var request = running.Enter("/a", Client.Nobody, i + 1);
+            var request = running.Enter("/a", Client.Anonymous, i + 1);
             if (i % 100 == 0)
                 await Task.Yield();
             Assert.Equal(i + 1, request.Started);

@@ -5,7 +5,7 @@ namespace Store.Server.Tests;
 
 public sealed class QueuedOutputTests
 {
-    readonly Tally dropped = new();
+    readonly Counter dropped = new();
 
     [Fact]
     public async Task A_blocked_output_drops_lines_and_reports_them_when_it_recovers()

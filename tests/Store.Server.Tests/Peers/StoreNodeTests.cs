@@ -69,7 +69,7 @@ public sealed class StoreNodeTests
         List<Task<Reply>> replies = [];
         for (var i = 0; i < 2; i++)
         {
-            var request = new RunningRequests().Enter("/etcdserverpb.KV/Put", Client.Nobody, 1);
+            var request = new RunningRequests().Enter("/etcdserverpb.KV/Put", Client.Anonymous, 1);
             var put = new PutRequest { Key = ByteString.CopyFromUtf8($"k{i}") };
             replies.Add(loop.ProposeAsync(new() { Put = put }, request));
             requests.Add(request);

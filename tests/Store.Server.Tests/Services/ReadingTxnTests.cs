@@ -39,8 +39,8 @@ public sealed class ReadingTxnTests
     {
         await using var cluster = await StartAsync(0, spare: 1);
         await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0]), TimeProvider.System);
-        var sharing = new Sharing(new(), MemoryBudget.Default, 1 << 20, TimeProvider.System);
-        var service = new KvService(member.Options, member.Identity, member.Loop, sharing);
+        var flow = new FlowController(new(), MemoryBudget.Default, 1 << 20, TimeProvider.System);
+        var service = new KvService(member.Options, member.Identity, member.Loop, flow);
         var caller = new Caller(new DefaultHttpContext());
         Assert.False((await service.PutAsync(new() { Key = Key, Value = Key }, caller)).Failed);
 

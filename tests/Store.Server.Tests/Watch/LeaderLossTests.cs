@@ -10,7 +10,7 @@ public sealed class LeaderLossTests
     {
         var time = new FakeTimeProvider();
         var hasLeader = true;
-        using var loss = new LeaderLoss(() => hasLeader, TimeSpan.FromSeconds(1), time);
+        using var loss = new LeaderLossMonitor(() => hasLeader, TimeSpan.FromSeconds(1), time);
         var token = loss.Lost;
         hasLeader = false;
         time.Advance(TimeSpan.FromSeconds(2));

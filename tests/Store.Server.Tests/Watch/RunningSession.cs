@@ -32,9 +32,9 @@ sealed class RunningSession : IAsyncDisposable
         WatchFeed feed,
         TimeProvider? time = null,
         TimeSpan? progressInterval = null,
-        ClientTurns memory = default,
-        Patience? patience = null,
-        WatcherRoom? room = null
+        ClientLimiter memory = default,
+        SendTimeout? sendTimeout = null,
+        WatchMemoryLimit? room = null
     )
     {
         var output = new WatchOutput(
@@ -43,7 +43,7 @@ sealed class RunningSession : IAsyncDisposable
             () => Status,
             FragmentBytes,
             memory,
-            patience ?? new(TimeSpan.FromSeconds(30), TimeProvider.System)
+            sendTimeout ?? new(TimeSpan.FromSeconds(30), TimeProvider.System)
         );
         session = new(
             feed,

@@ -7,7 +7,7 @@ public sealed class WakeSignalTests
     [Fact]
     public async Task A_set_before_the_wait_is_remembered_once()
     {
-        var signal = new WakeSignal();
+        var signal = new AsyncAutoResetEvent();
         signal.Set();
         signal.Set();
         await signal.WaitAsync();
@@ -20,7 +20,7 @@ public sealed class WakeSignalTests
     [Fact]
     public async Task No_set_is_lost_between_two_threads()
     {
-        var signal = new WakeSignal();
+        var signal = new AsyncAutoResetEvent();
         var (written, seen) = (0, 0);
         const int Last = 200_000;
         var writer = Task.Run(

@@ -129,19 +129,19 @@ public sealed class WatchSessionTests
     [Fact]
     public async Task Who_does_not_take_a_large_event_loses_the_stream_once_others_of_the_client_need_the_memory()
     {
-        var memory = Admission.OfMessages(3 << 20, TimeProvider.System);
-        var client = new ClientTurns(memory, new());
-        var patience = new Patience(TimeSpan.FromMilliseconds(50), TimeProvider.System) { Held = memory };
-        var paused = new RunningSession(history.Feed, memory: client, patience: patience);
+        var memory = new FlowController(new(), MemoryBudget.Default, 3 << 20, TimeProvider.System).Bytes.Events;
+        var client = new ClientLimiter(memory, new("test"));
+        var sendTimeout = new SendTimeout(TimeSpan.FromMilliseconds(50), TimeProvider.System) { Held = memory };
+        var paused = new RunningSession(history.Feed, memory: client, sendTimeout: sendTimeout);
         await paused.CreateAsync("a");
         await paused.NextAsync();
         history.Put("a", new byte[1 << 20]);
-        await TlsClientTests.Until(() => client.Who!.Held > 0);
+        await TlsClientTests.Until(() => client.Client!.ShareOf(memory).Held > 0);
 
-        await using var other = new RunningSession(history.Feed, memory: client, patience: patience);
+        await using var other = new RunningSession(history.Feed, memory: client, sendTimeout: sendTimeout);
         await other.CreateAsync("a", start: 2);
         Assert.True((await other.NextAsync()).Created);
-        await Assert.ThrowsAsync<NotTakenException>(() => paused.Running);
+        await Assert.ThrowsAsync<SendTimeoutException>(() => paused.Running);
         await paused.DisposeAsync();
         Assert.Single((await other.NextAsync()).Events);
     }
@@ -150,9 +150,9 @@ public sealed class WatchSessionTests
     [Fact]
     public async Task Events_are_read_from_disk_when_their_client_has_memory()
     {
-        var memory = Admission.OfMessages(1 << 20, TimeProvider.System);
-        var client = new ClientTurns(memory, new());
-        Assert.True(memory.TryEnter(client.Who!, 1 << 20, out var all));
+        var memory = new FlowController(new(), MemoryBudget.Default, 1 << 20, TimeProvider.System).Bytes.Events;
+        var client = new ClientLimiter(memory, new("test"));
+        Assert.True(memory.TryAcquire(client.Client!, 1 << 20, out var all));
         history.IsInMemory = false;
         history.Put("a", [1]);
         await using var session = new RunningSession(history.Feed, memory: client);

@@ -128,7 +128,7 @@ public sealed class AccessControl
         {
             var bearer = await tokens.IdentifyAsync(token, http.RequestAborted);
             if (bearer is { Error: StoreError.None, Credentials.User: { } user })
-                http.Features.Get<ConnectedClient>()?.Identified(token, user);
+                http.Features.Get<ClientConnection>()?.Identified(token, user);
             return bearer;
         }
         return certificatesCount && CommonNameOf(http) is { Length: > 0 } name

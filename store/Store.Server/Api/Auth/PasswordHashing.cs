@@ -8,15 +8,13 @@ namespace Store.Server;
 /// bcrypt, slow on purpose: on the thread pool, and never on more than half of the processors, so that
 /// logins do not starve requests. Clients take turns: one's wrong passwords do not keep out the others.
 /// </summary>
-sealed class PasswordHashing(int cost, TimeProvider time)
+sealed class PasswordHashing(int cost, FairLimiter limiter)
 {
     /// <summary>Go's bcrypt refuses what it could not tell apart; .NET's would cut it off in silence.</summary>
     const int PasswordBytesMax = 72;
 
     /// <summary>Of no password.</summary>
     readonly string nobodys = $"$2a${cost:00}${new string('.', 53)}";
-
-    readonly Admission turns = Admission.OfPasswords(Math.Max(1, Environment.ProcessorCount / 2), time);
 
     /// <summary>PasswordTooLong.</summary>
     public async Task<(StoreError Error, string Hash)> HashAsync(string password, Caller caller)
@@ -47,7 +45,7 @@ sealed class PasswordHashing(int cost, TimeProvider time)
 
     async Task<T> TakeTurnAsync<T>(Func<T> work, Caller caller)
     {
-        using var turn = await caller.TakeTurnAsync(turns, caller.Client.Passwords, 1);
+        using var turn = await caller.TakeTurnAsync(limiter, 1);
         return await Task.Run(work, CancellationToken.None);
     }
 }

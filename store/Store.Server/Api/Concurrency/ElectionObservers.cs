@@ -12,13 +12,13 @@ namespace Store.Server;
 /// <summary>The stream of the Election service: the leader now, whatever it proclaims, and whoever comes after
 /// it.</summary>
 sealed class ElectionObservers(
-    WaitingLine line,
+    LockQueue line,
     AccessControl access,
     ReplicaLoop loop,
     MemberIdentity identity,
-    LeaderLoss leaderLoss,
+    LeaderLossMonitor leaderLoss,
     IHostApplicationLifetime lifetime,
-    Sharing sharing
+    FlowController flow
 ) : Election.ElectionBase
 {
     public override async Task Observe(
@@ -59,7 +59,7 @@ sealed class ElectionObservers(
     /// <summary>Tells who leads, or else who leads next. What that proclaims is not held afterwards: it may be large,
     /// and nothing may happen for days.</summary>
     /// <returns>What happens to the leader's key from then on.</returns>
-    async Task<OwnWatch?> TellLeaderAsync(
+    async Task<InternalWatch?> TellLeaderAsync(
         ByteString name,
         HttpContext http,
         StreamAuthorization authorization,
@@ -72,11 +72,11 @@ sealed class ElectionObservers(
         try
         {
             if (found.Message is not TxnResponse response)
-                throw new RpcException(WaitingLine.Refuse(found).Status);
+                throw new RpcException(LockQueue.Refuse(found).Status);
             // The transaction was let in, and does not tell by which users and roles.
-            var bearer = await access.AdmitToStreamAsync(http, RequiredAccess.Of(WaitingLine.First(name).RequestRange));
+            var bearer = await access.AdmitToStreamAsync(http, RequiredAccess.Of(LockQueue.First(name).RequestRange));
             if (bearer.Error != StoreError.None)
-                throw new RpcException(WaitingLine.Refuse(bearer.Error).Status);
+                throw new RpcException(LockQueue.Refuse(bearer.Error).Status);
             AuditedCall.Of(http)?.LetIn();
             seen = response.Header.Revision;
             if (response.Responses[0].ResponseRange.Kvs is [var first])
@@ -93,7 +93,7 @@ sealed class ElectionObservers(
         return await TellLeaderAsync(next, seen, authorization, responses, cancellationToken);
     }
 
-    async Task<OwnWatch> TellLeaderAsync(
+    async Task<InternalWatch> TellLeaderAsync(
         KeyValue leader,
         long seen,
         StreamAuthorization authorization,
@@ -122,7 +122,7 @@ sealed class ElectionObservers(
 
     /// <summary>Tells what the leader proclaims, until its key is gone.</summary>
     async Task FollowAsync(
-        OwnWatch watch,
+        InternalWatch watch,
         HttpContext http,
         StreamAuthorization authorization,
         IServerStreamWriter<LeaderResponse> responses,
@@ -145,10 +145,14 @@ sealed class ElectionObservers(
 
     /// <summary>Twice: there are the message, and what lies there for the client. News of a leader is short, and waits
     /// for nobody's memory.</summary>
-    ValueTask<Admission.Lease> HoldAsync(StoredEvent change, HttpContext http, CancellationToken cancellationToken) =>
+    ValueTask<FairLimiter.Permit> HoldAsync(
+        StoredEvent change,
+        HttpContext http,
+        CancellationToken cancellationToken
+    ) =>
         change.KeyValue.Length <= WatchOutput.SmallEventBytes
             ? default
-            : sharing.EventsOf(http).EnterAsync(cancellationToken, 2L * change.KeyValue.Length);
+            : flow.Bytes.Events.For(http).AcquireAsync(cancellationToken, 2L * change.KeyValue.Length);
 
     Task SendAsync(
         KeyValue leader,
@@ -158,6 +162,6 @@ sealed class ElectionObservers(
     )
     {
         var response = new LeaderResponse { Header = identity.Header(new(revision), loop.Status), Kv = leader };
-        return sharing.Patience.SendAsync(responses.WriteAsync(response, cancellationToken));
+        return flow.SendTimeout.SendAsync(responses.WriteAsync(response, cancellationToken));
     }
 }

@@ -5,7 +5,7 @@ namespace Store.Server;
 
 /// <summary>v3electionpb.Election but for its stream: the leader is who stands first in line, its value
 /// what it proclaims.</summary>
-sealed class ElectionService(WaitingLine line)
+sealed class ElectionService(LockQueue line)
 {
     const string NotLeader = "election: not leader";
 
@@ -26,12 +26,12 @@ sealed class ElectionService(WaitingLine line)
         var (lease, noLease) = await line.LeaseAsync(request.Lease, caller);
         if (noLease is { } refused)
             return refused;
-        var key = WaitingLine.Key(request.Name, lease);
+        var key = LockQueue.Key(request.Name, lease);
         var (entered, refusal) = await line.IfCreatedAtAsync(
             key,
             0,
-            [WaitingLine.Put(key, request.Value, lease)],
-            [WaitingLine.Get(key)],
+            [LockQueue.Put(key, request.Value, lease)],
+            [LockQueue.Get(key)],
             caller
         );
         if (entered is null)
@@ -86,7 +86,7 @@ sealed class ElectionService(WaitingLine line)
     {
         var found = await line.FirstAsync(request.Name, caller);
         if (found.Message is not Protocol.Etcdserverpb.TxnResponse response)
-            return WaitingLine.Refuse(found);
+            return LockQueue.Refuse(found);
         if (response.Responses[0].ResponseRange.Kvs is [var first])
             return found.As(new LeaderResponse { Header = response.Header, Kv = first });
         found.Release();
@@ -107,7 +107,7 @@ sealed class ElectionService(WaitingLine line)
         var (response, refusal) = await line.IfCreatedAtAsync(
             leader.Key,
             leader.Rev,
-            [WaitingLine.Put(leader.Key, value, leader.Lease)],
+            [LockQueue.Put(leader.Key, value, leader.Lease)],
             [],
             caller
         );
@@ -119,5 +119,5 @@ sealed class ElectionService(WaitingLine line)
     }
 
     Task<Step<Protocol.Etcdserverpb.TxnResponse>> LeaveAsync(LeaderKey leader, Caller caller) =>
-        line.IfCreatedAtAsync(leader.Key, leader.Rev, [WaitingLine.Delete(leader.Key)], [], caller);
+        line.IfCreatedAtAsync(leader.Key, leader.Rev, [LockQueue.Delete(leader.Key)], [], caller);
 }

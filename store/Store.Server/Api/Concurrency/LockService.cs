@@ -5,7 +5,7 @@ namespace Store.Server;
 
 /// <summary>v3lockpb.Lock: a lock is held as long as its key is there, hence at most as long as its
 /// lease. Holders that act outside the store need the key's create revision as a fence.</summary>
-sealed class LockService(WaitingLine line)
+sealed class LockService(LockQueue line)
 {
     public IEnumerable<UnaryMethod> Methods =>
         [
@@ -18,12 +18,12 @@ sealed class LockService(WaitingLine line)
         var (lease, noLease) = await line.LeaseAsync(request.Lease, caller);
         if (noLease is { } refused)
             return refused;
-        var key = WaitingLine.Key(request.Name, lease);
+        var key = LockQueue.Key(request.Name, lease);
         var (entered, refusal) = await line.IfCreatedAtAsync(
             key,
             0,
-            [WaitingLine.Put(key, Google.Protobuf.ByteString.Empty, lease), WaitingLine.First(request.Name)],
-            [WaitingLine.Get(key), WaitingLine.First(request.Name)],
+            [LockQueue.Put(key, Google.Protobuf.ByteString.Empty, lease), LockQueue.First(request.Name)],
+            [LockQueue.Get(key), LockQueue.First(request.Name)],
             caller
         );
         if (entered is null)
@@ -49,13 +49,13 @@ sealed class LockService(WaitingLine line)
         {
             // Whoever has given up must not hold up those behind.
             if (header is null)
-                await line.IfCreatedAtAsync(key, own, [WaitingLine.Delete(key)], [], caller);
+                await line.IfCreatedAtAsync(key, own, [LockQueue.Delete(key)], [], caller);
         }
     }
 
     async ValueTask<Answer> UnlockAsync(UnlockRequest request, Caller caller)
     {
-        var (response, refusal) = await line.DoAsync(caller, WaitingLine.Delete(request.Key));
+        var (response, refusal) = await line.DoAsync(caller, LockQueue.Delete(request.Key));
         return response is null ? refusal!.Value : Answer.Of(new UnlockResponse { Header = response.Header });
     }
 }

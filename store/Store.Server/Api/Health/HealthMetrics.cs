@@ -7,7 +7,7 @@ static class HealthMetrics
 {
     static readonly ConcurrentDictionary<(string Type, string Name), bool> Newest = [];
 
-    static readonly LabelledTally Checks = StoreMetrics.LabelledCounter(
+    static readonly LabeledCounter Checks = StoreMetrics.LabelledCounter(
         "etcd_server_healthchecks_total",
         "The total number of each kind of healthcheck."
     );

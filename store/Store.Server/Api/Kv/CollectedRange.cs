@@ -13,9 +13,9 @@ sealed class CollectedRange : RangeAnswer
     readonly MemberIdentity identity;
     readonly RangeResult result;
     readonly RaftStatus raft;
-    Admission.Lease lease;
+    FairLimiter.Permit lease;
 
-    public CollectedRange(MemberIdentity identity, RangeResult result, RaftStatus raft, Admission.Lease lease)
+    public CollectedRange(MemberIdentity identity, RangeResult result, RaftStatus raft, FairLimiter.Permit lease)
     {
         this.identity = identity;
         this.result = result;
@@ -34,10 +34,10 @@ sealed class CollectedRange : RangeAnswer
         lease = default;
     }
 
-    public override ValueTask WriteAsync(PipeWriter writer, Patience patience)
+    public override ValueTask WriteAsync(PipeWriter writer, SendTimeout sendTimeout)
     {
         if (SizeBytes > RangePieces.FlushBytes)
-            return WriteInPiecesAsync(writer, patience);
+            return WriteInPiecesAsync(writer, sendTimeout);
         var span = writer.GetSpan((int)SizeBytes);
         var at = RangeFields.WriteHeader(span, identity, result.Revision, raft);
         var rows = result.KeyValues;
@@ -48,12 +48,12 @@ sealed class CollectedRange : RangeAnswer
         return default;
     }
 
-    async ValueTask WriteInPiecesAsync(PipeWriter writer, Patience patience)
+    async ValueTask WriteInPiecesAsync(PipeWriter writer, SendTimeout sendTimeout)
     {
         writer.Advance(
             RangeFields.WriteHeader(writer.GetSpan(RangeFields.HeaderBytesMax), identity, result.Revision, raft)
         );
-        if (!await new RangePieces(writer, patience).WriteAsync(result.KeyValues, CancellationToken.None))
+        if (!await new RangePieces(writer, sendTimeout).WriteAsync(result.KeyValues, CancellationToken.None))
             return;
         writer.Advance(RangeFields.WriteTail(writer.GetSpan(RangeFields.TailBytesMax), result.More, result.Count));
     }

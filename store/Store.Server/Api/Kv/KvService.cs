@@ -8,7 +8,7 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>etcdserverpb.KV: reads from the published view, writes through the log.</summary>
-sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLoop loop, Sharing sharing)
+sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLoop loop, FlowController flow)
 {
     /// <summary>A range of at most so many rows does not ask for admission: it is small unless its values are
     /// huge.</summary>
@@ -24,9 +24,8 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
 
     static readonly TimeSpan CompactionPollInterval = TimeSpan.FromMilliseconds(10);
 
-    readonly Admission memory = sharing.Memory;
+    readonly FairLimiter memory = flow.Bytes.Responses;
     readonly long deletedKeysMax = options.Memory.DeletedKeys;
-    readonly Admission searches = Admission.OfSearches(TimeProvider.System);
 
     public IEnumerable<UnaryMethod> Methods =>
         [
@@ -50,7 +49,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         if (bytes > PinnedRange.MemoryBytes)
             return await PinnedAsync(request, rows, caller);
 
-        Admission.Lease lease = default;
+        FairLimiter.Permit lease = default;
         if (bytes > 0)
             lease = await caller.TakeMemoryAsync(memory, bytes);
         // Whoever writes the answer gives the lease back. Until there is an answer that falls to us, also when the read
@@ -87,7 +86,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         try
         {
             using var turn = await TakeTurnToSearchAsync(request, caller);
-            view = sharing.LongReads.Pin(loop, caller.Http);
+            view = flow.PinnedViews.Pin(loop, caller.Http);
             // A response cannot end with an error status in the middle of its message.
             if (loop.Condition != StateCondition.Healthy)
                 await Task.Run(() => RangeRows.ReadThrough(view, request, memory.Budget), caller.Aborted);
@@ -111,9 +110,9 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
     /// For the largest of a million keys all of them are looked at, and perhaps read from the disk. Some such requests
     /// would leave no thread to others. Whoever has its turn waits for nothing else.
     /// </summary>
-    ValueTask<Admission.Lease> TakeTurnToSearchAsync(RangeRequest request, Caller caller) =>
+    ValueTask<FairLimiter.Permit> TakeTurnToSearchAsync(RangeRequest request, Caller caller) =>
         RequestValidation.IsSearch(request) && loop.View.KeysOf(request) > LooksAlwaysLight
-            ? caller.TakeTurnAsync(searches, caller.Client.Searches, 1)
+            ? caller.TakeTurnAsync(flow.Work.Scans, 1)
             : default;
 
     /// <summary>Read in place, and proposed as it came; protobuf is asked only where that cannot be done.</summary>

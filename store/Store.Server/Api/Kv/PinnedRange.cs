@@ -25,7 +25,7 @@ sealed class PinnedRange : RangeAnswer
     readonly PinnedView view;
     readonly RangeRows range;
     readonly RaftStatus raft;
-    readonly Admission.Lease lease;
+    readonly FairLimiter.Permit lease;
 
     /// <summary>Takes over the view and the lease.</summary>
     public PinnedRange(
@@ -33,7 +33,7 @@ sealed class PinnedRange : RangeAnswer
         PinnedView view,
         RangeRows range,
         RaftStatus raft,
-        Admission.Lease lease
+        FairLimiter.Permit lease
     )
     {
         this.identity = identity;
@@ -60,12 +60,12 @@ sealed class PinnedRange : RangeAnswer
         lease.Dispose();
     }
 
-    public override async ValueTask WriteAsync(PipeWriter writer, Patience patience)
+    public override async ValueTask WriteAsync(PipeWriter writer, SendTimeout sendTimeout)
     {
         writer.Advance(
             RangeFields.WriteHeader(writer.GetSpan(RangeFields.HeaderBytesMax), identity, range.Revision, raft)
         );
-        var pieces = new RangePieces(writer, patience, PieceBytes);
+        var pieces = new RangePieces(writer, sendTimeout, PieceBytes);
         while (range.Next(PieceBytes) is { Count: > 0 } rows)
             if (!await pieces.WriteAsync(rows, CancellationToken.None))
                 return;

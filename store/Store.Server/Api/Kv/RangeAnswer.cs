@@ -7,7 +7,7 @@ abstract class RangeAnswer
 {
     public long SizeBytes { get; protected init; }
 
-    public abstract ValueTask WriteAsync(PipeWriter writer, Patience patience);
+    public abstract ValueTask WriteAsync(PipeWriter writer, SendTimeout sendTimeout);
 
     /// <summary>Called once, when the answer is written or given up.</summary>
     public abstract void Release();

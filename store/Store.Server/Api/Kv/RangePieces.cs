@@ -4,7 +4,7 @@ namespace Store.Server;
 
 /// <summary>Rows on their way into a response's pipe, which wait for the client after each piece.</summary>
 /// <param name="pieceBytes">That lie there at most while the client does not read.</param>
-sealed class RangePieces(PipeWriter writer, Patience patience, int pieceBytes = RangePieces.FlushBytes)
+sealed class RangePieces(PipeWriter writer, SendTimeout sendTimeout, int pieceBytes = RangePieces.FlushBytes)
 {
     public const int FlushBytes = 256 * 1024;
 
@@ -25,7 +25,7 @@ sealed class RangePieces(PipeWriter writer, Patience patience, int pieceBytes = 
             if (unflushed < pieceBytes)
                 continue;
             unflushed = 0;
-            if (!await patience.FlushAsync(writer, cancellationToken))
+            if (!await sendTimeout.FlushAsync(writer, cancellationToken))
                 return false;
         }
 

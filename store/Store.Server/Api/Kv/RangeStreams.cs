@@ -14,9 +14,9 @@ public sealed class RangeStreams(
     AccessControl access,
     MemberIdentity identity,
     ServerOptions options,
-    LeaderLoss leaderLoss,
+    LeaderLossMonitor leaderLoss,
     IHostApplicationLifetime lifetime,
-    Sharing sharing
+    FlowController flow
 ) : KV.KVBase
 {
     const int PrefixBytes = 5;
@@ -41,12 +41,12 @@ public sealed class RangeStreams(
             if (error != StoreError.None)
                 throw StatusMapping.ToException(error);
             // A chunk, its rows in the connection's buffer, and what is known of those that were sorted.
-            using var held = await sharing.Memory.EnterAsync(
-                ConnectedClient.Of(context.GetHttpContext()).Memory,
+            using var held = await flow.Bytes.Responses.AcquireAsync(
+                ClientConnection.Of(context.GetHttpContext()),
                 4L * options.RequestBytesMax + PinnedRange.FoundBytes(request, loop.View.KeyCount),
                 client.Ended
             );
-            using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
+            using var view = flow.PinnedViews.Pin(loop, context.GetHttpContext());
             // Asked of users and roles as they are after the view was taken: who had lost a permission by then reads
             // nothing written since.
             await access.RequireAsync(context, RequiredAccess.Of(request));
@@ -65,7 +65,7 @@ public sealed class RangeStreams(
     async Task SendAsync(PinnedView view, RangeRequest request, PipeWriter writer, CancellationToken cancellationToken)
     {
         if (
-            RangeChunks.Begin(view, request, options.RequestBytesMax, sharing.Memory.Budget, out var chunks)
+            RangeChunks.Begin(view, request, options.RequestBytesMax, flow.Bytes.Responses.Budget, out var chunks)
             is not StoreError.None
                 and var error
         )
@@ -94,12 +94,12 @@ public sealed class RangeStreams(
             writer.Advance(
                 RangeFields.WriteHeader(writer.GetSpan(RangeFields.HeaderBytesMax), identity, revision, raft)
             );
-        if (!await new RangePieces(writer, sharing.Patience).WriteAsync(chunk.KeyValues, cancellationToken))
+        if (!await new RangePieces(writer, flow.SendTimeout).WriteAsync(chunk.KeyValues, cancellationToken))
             return false;
         if (chunk.IsLast)
             writer.Advance(RangeFields.WriteTail(writer.GetSpan(RangeFields.TailBytesMax), chunk.More, chunk.Count));
         StoreMetrics.ClientSentBytes.Add(PrefixBytes + size);
-        return await sharing.Patience.FlushAsync(writer, cancellationToken);
+        return await flow.SendTimeout.FlushAsync(writer, cancellationToken);
     }
 
     /// <summary>gRPC's prefix and the field that holds the RangeResponse.</summary>

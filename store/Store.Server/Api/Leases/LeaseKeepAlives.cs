@@ -12,7 +12,7 @@ public sealed class LeaseKeepAlives(
     AccessControl access,
     MemberIdentity identity,
     ServerOptions options,
-    LeaderLoss leaderLoss,
+    LeaderLossMonitor leaderLoss,
     IHostApplicationLifetime lifetime
 ) : Lease.LeaseBase
 {

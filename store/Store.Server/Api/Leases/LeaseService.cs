@@ -8,7 +8,7 @@ namespace Store.Server;
 
 /// <summary>etcdserverpb.Lease but for its stream: grants and revokes go through the log, the time left
 /// is the leader's to tell.</summary>
-sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, Admission memory)
+sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, FairLimiter memory)
 {
     /// <summary>Keys or leases that the loop is asked about at a time: everybody's writes wait meanwhile.</summary>
     public const int PageMax = 1_000;

@@ -17,11 +17,10 @@ sealed class MaintenanceService(
     Func<StoreSize> size,
     Func<DateTime> lastWrite,
     Action giveBack,
-    CompactionHashes hashes
+    CompactionHashes hashes,
+    FlowController flow
 )
 {
-    readonly Admission hashing = Admission.OfLongReads(TimeProvider.System);
-
     public IEnumerable<UnaryMethod> Methods =>
         [
             UnaryMethod.Of("Maintenance", "Status", StatusRequest.Parser, StatusAsync),
@@ -158,7 +157,7 @@ sealed class MaintenanceService(
     /// <summary>It walks every row: not on the connection's turn, and only while the caller waits.</summary>
     async Task<HashResult> SumAsync(StateView view, Revision revision, Caller caller)
     {
-        using var turn = await caller.TakeTurnAsync(hashing, caller.Client.Hashes, 1);
+        using var turn = await caller.TakeTurnAsync(flow.Work.Hashes, 1);
         var gone = caller.Aborted;
         return await Task.Run(() => view.HashKvUnlessGone(revision, () => gone.IsCancellationRequested), gone);
     }

@@ -19,9 +19,9 @@ public sealed class SnapshotStreams(
     ReplicaLoop loop,
     AccessControl access,
     MemberIdentity identity,
-    LeaderLoss leaderLoss,
+    LeaderLossMonitor leaderLoss,
     IHostApplicationLifetime lifetime,
-    Sharing sharing,
+    FlowController flow,
     ILoggerFactory logging
 ) : Maintenance.MaintenanceBase
 {
@@ -41,20 +41,20 @@ public sealed class SnapshotStreams(
         await access.RequireAsync(context, RequiredAccess.BackUp);
         try
         {
-            using var turn = await sharing.SnapshotsOf(context.GetHttpContext()).EnterAsync(client.Ended);
-            using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
+            using var turn = await flow.Work.Snapshots.For(context.GetHttpContext()).AcquireAsync(client.Ended);
+            using var view = flow.PinnedViews.Pin(loop, context.GetHttpContext());
             client.Authorization.Require();
             var buckets = EtcdBackend.Of(view);
             // Reads everything once: not on the connection's turn.
             using var layout = await Task.Run(
-                () => BoltImage.Measure(buckets, client.Ended, sharing.SnapshotBufferBytes),
+                () => BoltImage.Measure(buckets, client.Ended, flow.SnapshotBufferBytes),
                 client.Ended
             );
             var header = identity.Header(view.View.Revision, loop.Status);
-            var (total, size) = (layout.SizeBytes, SizeText.Of(layout.SizeBytes));
+            var (total, size) = (layout.SizeBytes, ByteSize.Of(layout.SizeBytes));
             Log.DatabaseSending(logger, total, size);
             await SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, left) =>
-                sharing.SnapshotPatience.SendAsync(
+                flow.SnapshotSendTimeout.SendAsync(
                     responseStream.WriteAsync(Response(header, blob, left), client.Ended)
                 )
             );

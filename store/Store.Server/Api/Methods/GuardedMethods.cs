@@ -77,7 +77,7 @@ sealed class GuardedMethods(AccessControl access, ServerOptions options)
         AddFixed(RequiredAccess.GrantLease, "Lease/LeaseGrant");
         AddFixed(RequiredAccess.Compact, "KV/Compact");
         AddFixed(RequiredAccess.Authenticated, "Maintenance/Status", "Cluster/MemberList");
-        // These come to the door with each step they take (WaitingLine).
+        // These come to the door with each step they take (LockQueue).
         foreach (
             var method in (ReadOnlySpan<string>)
                 [

@@ -11,14 +11,14 @@ namespace Store.Server;
 /// <param name="fragmentBytes">From this size on a response is cut, if its watcher allows it. No event is much
 /// larger.</param>
 /// <param name="memory">For large events that the client has not taken yet.</param>
-/// <param name="patience">With those.</param>
+/// <param name="sendTimeout">With those.</param>
 sealed class WatchOutput(
     PipeWriter body,
     MemberIdentity identity,
     Func<RaftStatus> status,
     int fragmentBytes,
-    ClientTurns memory,
-    Patience patience
+    ClientLimiter memory,
+    SendTimeout sendTimeout
 ) : IDisposable
 {
     const int WriteBytes = 32 << 10;
@@ -33,7 +33,7 @@ sealed class WatchOutput(
     static readonly GrpcMetrics? Messages = GrpcMetrics.Of("/etcdserverpb.Watch/Watch");
 
     readonly WatchFrames frames = new(identity);
-    Admission.Lease held;
+    FairLimiter.Permit held;
 
     /// <summary>There is memory for any event.</summary>
     public bool HoldsMemory { get; private set; }
@@ -50,7 +50,7 @@ sealed class WatchOutput(
     }
 
     /// <summary>Empties the answers. False when the client is gone.</summary>
-    /// <exception cref="NotTakenException">It has not taken a large event, and others wait for the memory.</exception>
+    /// <exception cref="SendTimeoutException">A large event is unread while others wait for memory.</exception>
     public async ValueTask<bool> WriteAsync(
         List<WatchAnswer> answers,
         long eventBytes,
@@ -94,7 +94,7 @@ sealed class WatchOutput(
     /// <summary>Twice: there is the event, and its copy in the response.</summary>
     public async Task HoldAsync(long eventBytes, CancellationToken cancellationToken)
     {
-        held = await memory.EnterAsync(cancellationToken, 2L * eventBytes);
+        held = await memory.AcquireAsync(cancellationToken, 2L * eventBytes);
         HoldsMemory = true;
     }
 
@@ -161,7 +161,7 @@ sealed class WatchOutput(
         StoreMetrics.ClientSentBytes.Add(frames.Length);
         if (HoldsMemory)
         {
-            var isTaken = await patience.WriteAsync(body, frames.Written, cancellationToken);
+            var isTaken = await sendTimeout.WriteAsync(body, frames.Written, cancellationToken);
             frames.Clear();
             return isTaken;
         }

@@ -14,10 +14,10 @@ public sealed class WatchService(
     AccessControl access,
     MemberIdentity identity,
     ServerOptions options,
-    LeaderLoss leaderLoss,
+    LeaderLossMonitor leaderLoss,
     IHostApplicationLifetime lifetime,
     TimeProvider time,
-    Sharing sharing
+    FlowController flow
 ) : Watch.WatchBase
 {
     /// <param name="responseStream">Unused: answers go to the response's body as bytes that were encoded once for all
@@ -42,8 +42,8 @@ public sealed class WatchService(
             () => client.Authorization.IsValid
         )
         {
-            Turns = sharing.TurnsOf(http),
-            TurnsOnDisk = sharing.PastEventsOf(http),
+            Turns = flow.Requests.For(http),
+            TurnsOnDisk = flow.Work.PastEvents.For(http),
             Room = new(ConnectionMemory.Of(http)),
         };
         var receiving = ReceiveAsync(session, requestStream, context, client);
@@ -51,7 +51,7 @@ public sealed class WatchService(
         {
             await session.RunAsync(client.Ended);
         }
-        catch (NotTakenException)
+        catch (SendTimeoutException)
         {
             // etcd's clients open another, and go on where they were.
             http.Abort();
@@ -72,8 +72,8 @@ public sealed class WatchService(
             identity,
             () => loop.Status,
             options.MessageBytesMax,
-            sharing.EventsOf(http),
-            sharing.EventPatience
+            flow.Bytes.Events.For(http),
+            flow.EventSendTimeout
         );
 
     /// <summary>

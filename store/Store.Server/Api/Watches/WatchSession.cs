@@ -19,7 +19,7 @@ sealed class WatchSession : IDisposable
     readonly TimeProvider time;
     readonly TimeSpan progressInterval;
     readonly Func<bool> mayHear;
-    readonly WakeSignal wake = new();
+    readonly AsyncAutoResetEvent wake = new();
     readonly WatchStream stream;
     readonly Channel<(WatchRequest Request, StoreError Denied, long Bytes)> inbox = Channel.CreateBounded<(
         WatchRequest,
@@ -53,12 +53,12 @@ sealed class WatchSession : IDisposable
     }
 
     /// <summary>Where each turn waits, so that a client with thousands of streams is served like any other.</summary>
-    public ClientTurns Turns { get; init; }
+    public ClientLimiter Turns { get; init; }
 
     /// <summary>The same of turns that read events from the disk.</summary>
-    public ClientTurns TurnsOnDisk { get; init; }
+    public ClientLimiter TurnsOnDisk { get; init; }
 
-    public required WatcherRoom Room { get; init; }
+    public required WatchMemoryLimit Room { get; init; }
 
     /// <summary>Takes a request of the client; waits while too many are not worked off.</summary>
     /// <param name="denied">Why the client may not create the watcher; None when it may.</param>
@@ -89,7 +89,7 @@ sealed class WatchSession : IDisposable
     /// <summary>Runs until the client is gone or the token is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var _ = cancellationToken.UnsafeRegister(static state => ((WakeSignal)state!).Set(), wake);
+        using var _ = cancellationToken.UnsafeRegister(static state => ((AsyncAutoResetEvent)state!).Set(), wake);
         while (!cancellationToken.IsCancellationRequested)
         {
             if (!await Room.WaitForReaderAsync(cancellationToken))
@@ -105,7 +105,7 @@ sealed class WatchSession : IDisposable
             else if (stream.PostponedBytes > 0)
                 await output.HoldAsync(stream.PostponedBytes, cancellationToken);
             bool more;
-            using (await turns.EnterAsync(cancellationToken))
+            using (await turns.AcquireAsync(cancellationToken))
                 more = Turn();
             if (stream.IsOverloaded)
                 throw StatusMapping.ToException(StoreError.TooManyRequests);

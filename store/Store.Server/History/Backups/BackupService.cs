@@ -16,10 +16,10 @@ public sealed class BackupService(
     ReplicaLoop loop,
     MemberIdentity identity,
     AccessControl access,
-    LeaderLoss leaderLoss,
+    LeaderLossMonitor leaderLoss,
     IHostApplicationLifetime lifetime,
     AgentPool agents,
-    Sharing sharing,
+    FlowController flow,
     TimeProvider time
 ) : Backup.BackupBase
 {
@@ -35,8 +35,8 @@ public sealed class BackupService(
         {
             if (await loop.ReadIndexAsync(client.Ended) is not StoreError.None and var notReady)
                 throw StatusMapping.ToException(notReady);
-            using var turn = await sharing.SnapshotsOf(context.GetHttpContext()).EnterAsync(client.Ended);
-            using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
+            using var turn = await flow.Work.Snapshots.For(context.GetHttpContext()).AcquireAsync(client.Ended);
+            using var view = flow.PinnedViews.Pin(loop, context.GetHttpContext());
             client.Authorization.Require();
             var now = TimedRevision.After(view.Times.Last(view.View.Revision), view.View.Revision, loop.Clock);
             var after = new Revision(request.AfterRevision);
@@ -53,7 +53,7 @@ public sealed class BackupService(
                 head.AfterMark = view.MarkOf(after);
             await responseStream.WriteAsync(new() { Head = head }, client.Ended);
             await SnapshotStreams.SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, _) =>
-                sharing.SnapshotPatience.SendAsync(responseStream.WriteAsync(Response(blob), client.Ended))
+                flow.SnapshotSendTimeout.SendAsync(responseStream.WriteAsync(Response(blob), client.Ended))
             );
         }
         catch (OperationCanceledException) when (client.Ended.IsCancellationRequested)
@@ -93,13 +93,13 @@ public sealed class BackupService(
     /// that may sleep.</summary>
     Task<BoltLayout> MeasureAsync(IReadOnlyList<BackendBucket> buckets, long bytesPerSecond, CancellationToken ended) =>
         bytesPerSecond <= 0
-            ? Task.Run(() => BoltImage.Measure(buckets, ended, sharing.SnapshotBufferBytes), ended)
+            ? Task.Run(() => BoltImage.Measure(buckets, ended, flow.SnapshotBufferBytes), ended)
             : Task.Factory.StartNew(
                 () =>
                     BoltImage.Measure(
                         new ReadingPace(bytesPerSecond, time, ended).Hold(buckets),
                         ended,
-                        sharing.SnapshotBufferBytes
+                        flow.SnapshotBufferBytes
                     ),
                 ended,
                 TaskCreationOptions.LongRunning,

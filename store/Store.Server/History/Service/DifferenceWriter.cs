@@ -11,7 +11,7 @@ namespace Store.Server;
 /// <summary>The messages of a difference, written by hand: its rows stand in memory as they go on the wire, and there
 /// may be millions.</summary>
 /// <param name="isYaml">The values of a Kubernetes are shown as people read them.</param>
-sealed class DifferenceWriter(PipeWriter writer, Patience patience, bool isYaml, CancellationToken ended)
+sealed class DifferenceWriter(PipeWriter writer, SendTimeout sendTimeout, bool isYaml, CancellationToken ended)
 {
     /// <summary>Of one message, unless a single change is longer.</summary>
     const int MessageBytes = 256 << 10;
@@ -65,7 +65,7 @@ sealed class DifferenceWriter(PipeWriter writer, Patience patience, bool isYaml,
         beside.WriteTo(writer);
         writer.Write(changes.WrittenSpan);
         changes.ResetWrittenCount();
-        return patience.FlushAsync(writer, ended);
+        return sendTimeout.FlushAsync(writer, ended);
     }
 
     static ReadOnlyMemory<byte> Yaml(ReadOnlyMemory<byte> encoded)

@@ -17,7 +17,7 @@ public sealed partial class HistoryStreams
     {
         await access.RequireAsync(context, RequiredAccess.Authenticated);
         var taker = await access.AdmitAsync(context.GetHttpContext(), RequiredAccess.BackUp);
-        var agent = agents.For(ConnectedClient.Of(context.GetHttpContext()), mayReadData: false);
+        var agent = agents.For(ClientConnection.Of(context.GetHttpContext()), mayReadData: false);
         var told = await AskForBackupsAsync(agent, request, context.CancellationToken);
         told.Header = identity.Header(loop.View.Revision, loop.Status);
         if (taker.Error != StoreError.None)

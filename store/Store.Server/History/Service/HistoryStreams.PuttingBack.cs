@@ -66,7 +66,7 @@ public sealed partial class HistoryStreams
             {
                 at = piece.Changes.Since ?? at;
                 isWhole &= !piece.Changes.More;
-                if ((bytes += piece.CalculateSize()) > sharing.Memory.Budget)
+                if ((bytes += piece.CalculateSize()) > flow.Bytes.Responses.Budget)
                     throw TooMuch(bytes);
                 foreach (var change in piece.Changes.Changes)
                 {
@@ -151,11 +151,11 @@ public sealed partial class HistoryStreams
             if (planned != 0 && change.Position?.Revision > planned)
                 throw StatusMapping.ToException(StoreError.PlanOutdated);
             bytes += FoundBytes + change.CalculateSize();
-            if (bytes > sharing.Memory.Budget)
+            if (bytes > flow.Bytes.Responses.Budget)
                 throw TooMuch(bytes);
             if (bytes > held)
                 await read.Memory.HoldAsync(
-                    held = Math.Min(sharing.Memory.Budget, Math.Max(heldAtFirst, 4 * held)),
+                    held = Math.Min(flow.Bytes.Responses.Budget, Math.Max(heldAtFirst, 4 * held)),
                     read.Ended
                 );
             found.Add(change);

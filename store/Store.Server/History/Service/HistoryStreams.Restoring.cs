@@ -160,7 +160,7 @@ public sealed partial class HistoryStreams
             throw GoesPastKubernetes;
         if (plan.IsOutdated)
             throw StatusMapping.ToException(StoreError.PlanOutdated);
-        if (plan.Bytes > sharing.Memory.Budget || plan.Totals.Deleted > options.Memory.DeletedKeys)
+        if (plan.Bytes > flow.Bytes.Responses.Budget || plan.Totals.Deleted > options.Memory.DeletedKeys)
             throw TooMuch(plan.Bytes);
         await read.Memory.HoldAsync(plan.Bytes, read.Ended);
         var http = context.GetHttpContext();
@@ -182,7 +182,7 @@ public sealed partial class HistoryStreams
         new(
             new(
                 StatusCode.ResourceExhausted,
-                $"this writes {bytes >> 20} MiB at once, and the limit is {sharing.Memory.Budget >> 20} MiB: "
+                $"this writes {bytes >> 20} MiB at once, and the limit is {flow.Bytes.Responses.Budget >> 20} MiB: "
                     + "restore smaller ranges one after the other, or raise --read-response-bytes-max"
             )
         );

@@ -13,9 +13,9 @@ public sealed partial class HistoryStreams(
     AccessControl access,
     MemberIdentity identity,
     ServerOptions options,
-    LeaderLoss leaderLoss,
+    LeaderLossMonitor leaderLoss,
     IHostApplicationLifetime lifetime,
-    Sharing sharing,
+    FlowController flow,
     AgentPool agents
 ) : HistoryService.HistoryServiceBase
 {
@@ -123,7 +123,7 @@ public sealed partial class HistoryStreams(
                 return;
             }
             var writer = context.GetHttpContext().Response.BodyWriter;
-            await new DifferenceWriter(writer, sharing.Patience, request.Yaml, read.Ended).SendAsync(
+            await new DifferenceWriter(writer, flow.SendTimeout, request.Yaml, read.Ended).SendAsync(
                 response,
                 read.History.Difference(request.Key, request.RangeEnd, start, end, request.KeysOnly)
             );
@@ -232,7 +232,7 @@ public sealed partial class HistoryStreams(
     }
 
     Task SendAsync<T>(T response, IServerStreamWriter<T> stream, CancellationToken cancellationToken) =>
-        sharing.Patience.SendAsync(stream.WriteAsync(response, cancellationToken));
+        flow.SendTimeout.SendAsync(stream.WriteAsync(response, cancellationToken));
 
     /// <summary>Linearizable: everything is there that was acknowledged before the call.</summary>
     /// <param name="cost">Memory beside the rows that are on their way.</param>
@@ -250,11 +250,11 @@ public sealed partial class HistoryStreams(
             if (error != StoreError.None)
                 throw StatusMapping.ToException(error);
             using var memory = new ResponseReservation(
-                sharing.Memory,
-                ConnectedClient.Of(context.GetHttpContext()).Memory
+                flow.Bytes.Responses,
+                ClientConnection.Of(context.GetHttpContext())
             );
             await memory.HoldAsync(4L * options.RequestBytesMax + cost, client.Ended);
-            using var view = sharing.LongReads.Pin(loop, context.GetHttpContext());
+            using var view = flow.PinnedViews.Pin(loop, context.GetHttpContext());
             // After the view was taken: who had lost a permission by then reads nothing written since.
             var bearer = await access.RequireAsync(context, required);
             var mayReadCompacted =
@@ -267,7 +267,7 @@ public sealed partial class HistoryStreams(
                     identity.Header(view.View.Revision, loop.Status),
                     view.View,
                     memory,
-                    agents.For(ConnectedClient.Of(context.GetHttpContext()), mayReadCompacted),
+                    agents.For(ClientConnection.Of(context.GetHttpContext()), mayReadCompacted),
                     now.WallMs,
                     client.Ended
                 )

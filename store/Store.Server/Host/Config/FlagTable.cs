@@ -135,9 +135,9 @@ static class FlagTable
         ),
         Number("client-requests-shared-max", "16", "Ours: the same while other clients ask, too."),
         Duration(
-            "answer-timeout",
+            "client-io-timeout",
             "30s",
-            "Ours: time for a client to take the next part of an answer, and for a request to arrive."
+            "Ours: time for a client to read the next part of a response, or to send a request."
         ),
         Text("config-file", "", "Read everything from this YAML file; other flags then do not count."),
         Text(

@@ -118,7 +118,7 @@ public sealed record ServerOptions
     public TimeSpan ClusterReadyTimeout { get; init; } = TimeSpan.FromSeconds(5);
     public MemoryBudget Memory { get; init; } = MemoryBudget.Default;
     public long ReadResponseBytesMax { get; init; } = 128 << 20;
-    public SharingOptions Sharing { get; init; } = new();
+    public FlowControlOptions FlowControl { get; init; } = new();
 
     /// <summary>How long a request may wait for the cluster: 5 s and two election timeouts, as in etcd.</summary>
     public TimeSpan RequestTimeout => TimeSpan.FromMilliseconds(5000 + 2 * ElectionTimeoutMs);

@@ -111,7 +111,7 @@ static class ServerOptionsReader
             Audit = AuditFlags.Read(flags),
             Warnings = new(flags.Duration("warning-apply-duration"), flags.Duration("warning-unary-request-duration")),
             ClusterReadyTimeout = Lowered(flags, "experimental-wait-cluster-ready-timeout"),
-            Sharing = SharingFlags.Read(flags),
+            FlowControl = FlowControlFlags.Read(flags),
             Memory = memory,
             ReadResponseBytesMax = MemoryFlags.Answers(flags, memory),
         };

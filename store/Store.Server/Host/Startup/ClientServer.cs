@@ -45,9 +45,14 @@ sealed class ClientServer : IAsyncDisposable
     )
     {
         var builder = NewBuilder(logging);
-        var sharing = new Sharing(options.Sharing, options.Memory, options.ReadResponseBytesMax, TimeProvider.System);
-        builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, sharing));
-        AddServices(builder.Services, options, member, sharing);
+        var flow = new FlowController(
+            options.FlowControl,
+            options.Memory,
+            options.ReadResponseBytesMax,
+            TimeProvider.System
+        );
+        builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, flow));
+        AddServices(builder.Services, options, member, flow);
         var application = builder.Build();
         var probes = Route(application, options, member);
         ImmutableArray<WebApplication> applications = ports.Metrics is []
@@ -118,7 +123,7 @@ sealed class ClientServer : IAsyncDisposable
         ServerOptions options,
         ClientPorts ports,
         TlsListening? tls,
-        Sharing sharing
+        FlowController flow
     )
     {
         kestrel.AddServerHeader = false;
@@ -135,13 +140,13 @@ sealed class ClientServer : IAsyncDisposable
         limits.MaxRequestBodySize = null; // A gRPC stream has no end; each message is bounded by its prefix.
         limits.Http2.MaxStreamsPerConnection = options.StreamsPerConnectionMax;
         // What a client sends ahead of its turn is bounded for each request, and the number of those for each client
-        // (PacedInput). Were the connection's window the limit, requests that wait for their turn would fill it, and
+        // (BackpressureReader). If the connection window were the limit, queued requests would fill it, and
         // those whose turn it is could not come.
         limits.Http2.InitialConnectionWindowSize = 128 << 20;
         limits.Http2.InitialStreamWindowSize = UnaryEndpoint.ShortMessageBytes;
         limits.Http2.KeepAlivePingDelay = options.KeepAliveInterval;
         limits.Http2.KeepAlivePingTimeout = options.KeepAliveTimeout;
-        var clients = new Clients(sharing.Requests, sharing.Clients, TimeProvider.System);
+        var clients = new ClientRegistry(flow.Requests, flow.Memory, TimeProvider.System);
         Listener Open(Listener listener) => options.ServesProfiles ? listener.WithDebugPages() : listener;
         foreach (var port in ports.Clients)
             Listen(kestrel, port, tls, ports.Http is [] ? Open(Listener.Clients) : Listener.GrpcClients, clients);
@@ -156,7 +161,7 @@ sealed class ClientServer : IAsyncDisposable
         SharedPort port,
         TlsListening? tls,
         Listener listener,
-        Clients? clients = null
+        ClientRegistry? clients = null
     )
     {
         foreach (var protocol in port.Protocols)
@@ -183,7 +188,12 @@ sealed class ClientServer : IAsyncDisposable
             ? ssl.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2
             : listen.Protocols == HttpProtocols.Http2;
 
-    static void AddServices(IServiceCollection services, ServerOptions options, ServedMember member, Sharing sharing)
+    static void AddServices(
+        IServiceCollection services,
+        ServerOptions options,
+        ServedMember member,
+        FlowController flow
+    )
     {
         services.AddSingleton(options);
         services.AddSingleton(member.Identity);
@@ -191,7 +201,7 @@ sealed class ClientServer : IAsyncDisposable
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton(WatchFeed.Of(member.Loop));
         services.AddSingleton(
-            new LeaderLoss(
+            new LeaderLossMonitor(
                 () => member.Loop.ExpectsLeader,
                 TimeSpan.FromMilliseconds(options.ElectionTimeoutMs),
                 TimeProvider.System
@@ -215,10 +225,10 @@ sealed class ClientServer : IAsyncDisposable
             )
         );
         services.AddSingleton<WatchService>();
-        services.AddSingleton(sharing);
-        services.AddSingleton(new KvService(options, member.Identity, member.Loop, sharing));
-        services.AddSingleton(new LeaseService(member.Identity, member.Loop, sharing.Memory));
-        services.AddSingleton<WaitingLine>();
+        services.AddSingleton(flow);
+        services.AddSingleton(new KvService(options, member.Identity, member.Loop, flow));
+        services.AddSingleton(new LeaseService(member.Identity, member.Loop, flow.Bytes.Responses));
+        services.AddSingleton<LockQueue>();
         services.AddSingleton<ElectionObservers>();
         services.AddSingleton<LeaseKeepAlives>();
         services.AddSingleton<RangeStreams>();
@@ -251,7 +261,7 @@ sealed class ClientServer : IAsyncDisposable
             UnaryMethods(application.Services, options, member, logger),
             options.MessageBytesMax,
             member.Loop,
-            application.Services.GetRequiredService<Sharing>(),
+            application.Services.GetRequiredService<FlowController>(),
             running,
             new(options.Warnings, TimeProvider.System, logger),
             logger
@@ -261,7 +271,7 @@ sealed class ClientServer : IAsyncDisposable
         };
         var health = new HealthChecks(member.Loop, options.RequestTimeout, logger);
 
-        application.Use(ConnectedClient.BeginAsync);
+        application.Use(ClientConnection.BeginAsync);
         if (member.Audit is { } audit)
         {
             audit.Limiter.RequiresAuthentication = () =>
@@ -285,7 +295,7 @@ sealed class ClientServer : IAsyncDisposable
         {
             application.Use(ConsolePages.InvokeAsync);
             application.UseWebSockets();
-            var bounds = GatewayBounds.Of(options, application.Services.GetRequiredService<Sharing>());
+            var bounds = GatewayBounds.Of(options, application.Services.GetRequiredService<FlowController>());
             application.Use(next => ServeGateway(unary, next, bounds, member.Audit));
         }
 
@@ -333,7 +343,7 @@ sealed class ClientServer : IAsyncDisposable
             member.Identity,
             member.Loop,
             services.GetRequiredService<ITokens>(),
-            new(options.BcryptCost, TimeProvider.System),
+            new(options.BcryptCost, services.GetRequiredService<FlowController>().Work.Passwords),
             new(options, member.Loop),
             isRequired: options.AuthRequirement is not null,
             logger
@@ -354,8 +364,8 @@ sealed class ClientServer : IAsyncDisposable
         [
             .. services.GetRequiredService<KvService>().Methods,
             .. services.GetRequiredService<LeaseService>().Methods,
-            .. new LockService(services.GetRequiredService<WaitingLine>()).Methods,
-            .. new ElectionService(services.GetRequiredService<WaitingLine>()).Methods,
+            .. new LockService(services.GetRequiredService<LockQueue>()).Methods,
+            .. new ElectionService(services.GetRequiredService<LockQueue>()).Methods,
             .. new ClusterService(member.Identity, member.Loop, new(options, member.Loop)).Methods,
             .. new MaintenanceService(
                 options,
@@ -364,7 +374,8 @@ sealed class ClientServer : IAsyncDisposable
                 member.Size,
                 member.LastWrite,
                 member.GiveSpaceBack,
-                CompactionHashes.Of(member.Loop, TimeProvider.System)
+                CompactionHashes.Of(member.Loop, TimeProvider.System),
+                services.GetRequiredService<FlowController>()
             ).Methods,
         ];
 
@@ -387,7 +398,7 @@ sealed class ClientServer : IAsyncDisposable
         if (http.Request.Path == "/version")
             await VersionEndpoint.ServeAsync(http, loop);
         else if (http.Request.Path == "/metrics")
-            await MetricsPage.ServeAsync(http);
+            await MetricsEndpoint.ServeAsync(http);
         else
             await next(http);
     }

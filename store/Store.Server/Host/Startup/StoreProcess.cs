@@ -25,7 +25,7 @@ public static class StoreProcess
         Allocators.Limit(options.Memory);
         try
         {
-            using var lines = LogLines.Open(options.Log, TimeProvider.System);
+            using var lines = EtcdLoggerProvider.Open(options.Log, TimeProvider.System);
             ProcessExit.FlushOnCrash(lines.Flush);
             return await RunAsync(options, lines);
         }
@@ -62,7 +62,7 @@ public static class StoreProcess
         return (int)end.ExitCode;
     }
 
-    static async Task<int> RunAsync(ServerOptions options, LogLines lines)
+    static async Task<int> RunAsync(ServerOptions options, EtcdLoggerProvider lines)
     {
         using var logging = LoggerFactory.Create(builder => builder.SetMinimumLevel(LogLevel.Trace).AddProvider(lines));
         var logger = logging.CreateLogger("Store");
@@ -79,7 +79,7 @@ public static class StoreProcess
 
     static async Task<int> RunAsync(
         ServerOptions options,
-        LogLines lines,
+        EtcdLoggerProvider lines,
         ILoggerFactory logging,
         ILogger logger,
         CancellationToken stopping
@@ -89,7 +89,7 @@ public static class StoreProcess
         foreach (var notice in options.Notices)
             Log.ConfigurationNotice(logger, notice);
         var tls = ClientTls(options, logger);
-        MetricsPage.Open();
+        MetricsEndpoint.Open();
         using var traces = OtlpTraces.Start(options.Traces);
         await using var audit = AuditLog.Open(options.Audit, TimeProvider.System, options.Memory);
         if (audit is not null)
@@ -287,9 +287,9 @@ public static class StoreProcess
             StartupLogFields.Of(options, Directory.Exists(Path.Combine(options.DataDirectory, "member")))
         );
         if (options.QuotaBytes == ServerOptions.QuotaDefaultBytes)
-            Log.DefaultQuota(logger, options.QuotaBytes, SizeText.Of(options.QuotaBytes));
+            Log.DefaultQuota(logger, options.QuotaBytes, ByteSize.Of(options.QuotaBytes));
         else if (options.QuotaBytes > 0)
-            Log.Quota(logger, options.QuotaBytes, SizeText.Of(options.QuotaBytes));
+            Log.Quota(logger, options.QuotaBytes, ByteSize.Of(options.QuotaBytes));
     }
 
     /// <summary>Mistyped ones do nothing, and nobody would notice.</summary>

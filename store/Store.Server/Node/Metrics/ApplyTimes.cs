@@ -8,7 +8,7 @@ namespace Store.Server;
 /// </summary>
 static class ApplyTimes
 {
-    static readonly Distribution?[] ByOperation = new Distribution?[64];
+    static readonly Histogram?[] ByOperation = new Histogram?[64];
 
     /// <param name="operations">See <see cref="State.AppliedEntries"/>.</param>
     public static void Record(ulong operations, double seconds)
@@ -20,7 +20,7 @@ static class ApplyTimes
         }
     }
 
-    static Distribution Of(Operation operation) =>
+    static Histogram Of(Operation operation) =>
         StoreMetrics.ApplySeconds.Of(("version", "v3"), ("op", NameOf(operation)), ("success", "true"));
 
     internal static string NameOf(Operation operation) =>

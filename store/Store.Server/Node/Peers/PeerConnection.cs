@@ -27,8 +27,8 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
     readonly Lock gate = new();
     readonly SemaphoreSlim writerWake = new(0);
     readonly TaskCompletionSource overflowed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    readonly Tally bytesSent = PeerNetwork.BytesSentTo(peer);
-    readonly Tally bytesReceived = PeerNetwork.BytesReceivedFrom(peer);
+    readonly Counter bytesSent = PeerNetwork.BytesSentTo(peer);
+    readonly Counter bytesReceived = PeerNetwork.BytesReceivedFrom(peer);
     FrameBuffer outbox = new();
     FrameBuffer spare = new();
     List<Message> batch = [];

@@ -291,10 +291,10 @@ sealed class PeerNetwork : IAsyncDisposable
         + " it like the others";
 
     /// <summary>Kept by whoever has a connection: to find it takes longer than to send a message.</summary>
-    internal static Tally BytesSentTo(NodeId to) => StoreMetrics.PeerSentBytes.Of(("To", to.ToString()));
+    internal static Counter BytesSentTo(NodeId to) => StoreMetrics.PeerSentBytes.Of(("To", to.ToString()));
 
     /// <inheritdoc cref="BytesSentTo"/>
-    internal static Tally BytesReceivedFrom(NodeId from) =>
+    internal static Counter BytesReceivedFrom(NodeId from) =>
         StoreMetrics.PeerReceivedBytes.Of(("From", from.ToString()));
 
     internal static void CountRoundTrip(NodeId to, TimeSpan duration) =>

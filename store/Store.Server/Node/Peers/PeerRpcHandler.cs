@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Threading.RateLimiting;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
@@ -19,11 +20,12 @@ sealed class PeerRpcHandler(ReplicaLoop loop)
 
     public async Task ServeAsync(PipeReader input, PipeWriter output, CancellationToken cancellationToken)
     {
-        var (room, asker) = (new Admission(new(BytesMax, BytesMax, BytesMax, 0), TimeProvider.System), new Share());
+        // The loop below is the only caller that waits.
+        using var memory = new ConcurrencyLimiter(new() { PermitLimit = BytesMax, QueueLimit = BytesMax });
         using var writing = new SemaphoreSlim(1, 1);
         await foreach (var (type, payload) in PeerFrames.EnumerateAsync(input, cancellationToken))
         {
-            var place = await room.EnterAsync(asker, AnswerBytes + payload.Length, cancellationToken);
+            var place = await memory.AcquireAsync(Math.Min(BytesMax, AnswerBytes + payload.Length), cancellationToken);
             var answer = type switch
             {
                 FrameType.Request => AnswerAsync(new(payload), cancellationToken),
@@ -36,7 +38,7 @@ sealed class PeerRpcHandler(ReplicaLoop loop)
 
     async Task SendAsync(
         Task<FrameBuffer> answer,
-        Admission.Lease place,
+        RateLimitLease place,
         PipeWriter output,
         SemaphoreSlim writing,
         CancellationToken cancellationToken

@@ -15,7 +15,7 @@ sealed class SnapshotChannel : IAsyncDisposable
 
     readonly PipeReader input;
     readonly Stream output;
-    readonly Tally bytesSent;
+    readonly Counter bytesSent;
     readonly TimeProvider time;
     readonly CancellationTokenSource aborted;
     readonly SemaphoreSlim writing = new(1, 1);
@@ -28,7 +28,7 @@ sealed class SnapshotChannel : IAsyncDisposable
     public SnapshotChannel(
         PipeReader input,
         Stream output,
-        Tally bytesSent,
+        Counter bytesSent,
         TimeProvider time,
         CancellationToken cancellationToken
     )

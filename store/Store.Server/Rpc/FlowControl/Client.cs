@@ -8,45 +8,21 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Store.Server;
 
-/// <summary>Between whom capacity is shared: a user, else the name in a verified certificate, else an
-/// address.</summary>
+/// <summary>
+/// The identity that all limits apply to: the authenticated user, else the name in a verified certificate, else the IP
+/// address.
+/// </summary>
 sealed class Client(string name)
 {
-    public static readonly Client Nobody = new("nobody");
+    public static readonly Client Anonymous = new("nobody");
 
+    readonly ConcurrentDictionary<FairLimiter, FairShare> shares = new(concurrencyLevel: 1, capacity: 3);
     int taken;
     int arriving;
     long heldBytes;
 
     /// <summary>"user alice", "certificate api", "address 10.0.0.7".</summary>
     public string Name => name;
-
-    /// <summary>Requests that are worked on.</summary>
-    public Share Requests { get; } = new();
-
-    /// <summary>Bytes of answers.</summary>
-    public Share Memory { get; } = new();
-
-    /// <summary>Bytes of requests that have not had their turn.</summary>
-    public Share Arrivals { get; } = new();
-
-    /// <summary>Bytes of large events that its watchers have not taken.</summary>
-    public Share Events { get; } = new();
-
-    /// <summary>Turns of its watchers that read from the disk.</summary>
-    public Share PastEvents { get; } = new();
-
-    /// <summary>Bytes of large messages that the gateway sends it.</summary>
-    public Share Json { get; } = new();
-
-    /// <summary>Snapshots that are sent to it.</summary>
-    public Share Snapshots { get; } = new();
-
-    /// <summary>Passwords that are checked or made into hashes.</summary>
-    public Share Passwords { get; } = new();
-
-    /// <summary>Searches through very many keys.</summary>
-    public Share Searches { get; } = new();
 
     /// <summary>Requests that were taken from connections and have not begun: under load each waits for a thread
     /// first.</summary>
@@ -62,19 +38,18 @@ sealed class Client(string name)
         set => Volatile.Write(ref heldBytes, value);
     }
 
-    /// <summary>Hashes of everything that are computed for it.</summary>
-    public Share Hashes { get; } = new();
-
     /// <summary>When the client was last looked up.</summary>
     public long SeenAt { get; set; }
+
+    public FairShare ShareOf(FairLimiter limiter) => shares.GetOrAdd(limiter, static _ => new());
 
     public void Take(int requests) => Interlocked.Add(ref taken, requests);
 
     public void Arrive(int requests) => Interlocked.Add(ref arriving, requests);
 }
 
-/// <summary>All clients of this process, by name.</summary>
-sealed class Clients(Admission requests, ClientMemory memory, TimeProvider time)
+/// <summary>Maps names to <see cref="Client"/> objects, so that all connections of a client share its limits.</summary>
+sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, TimeProvider time)
 {
     /// <summary>Beyond so many, those are forgotten that have not come for a while: what they had had no longer
     /// counts.</summary>
@@ -96,17 +71,17 @@ sealed class Clients(Admission requests, ClientMemory memory, TimeProvider time)
     }
 
     /// <summary>Connection middleware: from here on the connection's requests have a
-    /// <see cref="ConnectedClient"/>.</summary>
+    /// <see cref="ClientConnection"/>.</summary>
     public void Know(ListenOptions listen) =>
         listen.Use(next =>
             async connection =>
             {
-                var client = new ConnectedClient(connection, this);
+                var client = new ClientConnection(connection, this);
                 using var account = client.Memory;
                 connection.Features.Set<IMemoryPoolFeature>(account);
                 connection.Features.Set(client);
                 if (ClientServer.SpeaksHttp2(listen, connection))
-                    connection.Transport = new PacedTransport(connection.Transport, client, requests);
+                    connection.Transport = new BackpressureTransport(connection.Transport, client, requests);
                 await next(connection);
             }
         );
@@ -127,8 +102,10 @@ sealed class Clients(Admission requests, ClientMemory memory, TimeProvider time)
     }
 }
 
-/// <summary>Who speaks on a connection. In `HttpContext.Features` of each of its requests.</summary>
-sealed class ConnectedClient(ConnectionContext connection, Clients clients)
+/// <summary>
+/// Determines the <see cref="Client"/> of the requests on one connection. Each request has it as a feature.
+/// </summary>
+sealed class ClientConnection(ConnectionContext connection, ClientRegistry clients)
 {
     /// <summary>An attacker has all addresses of such a network.</summary>
     const int NetworkBytesOfIPv6 = 8;
@@ -138,7 +115,7 @@ sealed class ConnectedClient(ConnectionContext connection, Clients clients)
     KnownToken? known;
 
     /// <summary>Taken from this connection, not begun, and counted there.</summary>
-    (Client Client, int Requests) taken = (Client.Nobody, 0);
+    (Client Client, int Requests) taken = (Client.Anonymous, 0);
 
     public ConnectionUse Use { get; } = connection.Features.Get<ConnectionSlot>()?.Use ?? new();
 
@@ -187,18 +164,18 @@ sealed class ConnectedClient(ConnectionContext connection, Clients clients)
 
     /// <summary>Who makes a request; all whose connection says nothing are one client.</summary>
     public static Client Of(HttpContext http) =>
-        http.Features.Get<ConnectedClient>()?.Of(http.Request.Headers) ?? Client.Nobody;
+        http.Features.Get<ClientConnection>()?.Of(http.Request.Headers) ?? Client.Anonymous;
 
     /// <summary>One more, until the answer is disposed of.</summary>
-    public static Arrival Arrive(HttpContext http) =>
-        http.Features.Get<ConnectedClient>() is { } connected ? new(connected) : default;
+    public static PartialRequest BeginPartialRequest(HttpContext http) =>
+        http.Features.Get<ClientConnection>() is { } connected ? new(connected) : default;
 
-    public readonly struct Arrival : IDisposable
+    public readonly struct PartialRequest : IDisposable
     {
-        readonly ConnectedClient? connected;
+        readonly ClientConnection? connected;
         readonly Client? client;
 
-        public Arrival(ConnectedClient connected)
+        public PartialRequest(ClientConnection connected)
         {
             (this.connected, client) = (connected, connected.Last);
             connected.Use.Arrive(1);
@@ -217,7 +194,7 @@ sealed class ConnectedClient(ConnectionContext connection, Clients clients)
     /// <summary>The first middleware.</summary>
     public static Task BeginAsync(HttpContext http, RequestDelegate next)
     {
-        http.Features.Get<ConnectedClient>()?.Begin();
+        http.Features.Get<ClientConnection>()?.Begin();
         return next(http);
     }
 

@@ -5,7 +5,7 @@ enum MemoryUse
 {
     /// <summary>A stream, a watcher, or a call that waits for other clients. It lasts as long as the client
     /// likes.</summary>
-    Lasting = 1,
+    LongLived = 1,
     Request = 3,
 
     /// <summary>Comes last, so that requests that were admitted can finish.</summary>
@@ -33,7 +33,7 @@ sealed class ClientMemory(long bytesMax)
 
     public long Bytes => Volatile.Read(ref bytes);
 
-    public BufferBlocks Blocks { get; } = new(retainedBytes: Math.Min(bytesMax / 8, 32 << 20));
+    public StreamBufferPool Blocks { get; } = new(retainedBytes: Math.Min(bytesMax / 8, 32 << 20));
 
     public bool HasRoom(Client client, MemoryUse use) =>
         client.HeldBytes is var held && (held < GuaranteedBytes || held < (int)use * (bytesMax / 8 * 7 - Bytes));
@@ -73,7 +73,7 @@ sealed class ClientMemory(long bytesMax)
             var largest = holdings.MaxBy(each => (each.Value.Client.HeldBytes, each.Value.Bytes)).Key;
             largest.Abort();
             Settle(largest);
-            AdmissionMetrics.ConnectionsShed.Add();
+            FlowControlMetrics.ConnectionsShed.Add();
         }
     }
 

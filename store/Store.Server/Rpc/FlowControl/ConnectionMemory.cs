@@ -37,7 +37,7 @@ sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Action<Conn
     public override int MaxBufferSize => int.MaxValue;
 
     /// <summary>Null on listeners without clients: metrics and debugging.</summary>
-    public static ConnectionMemory? Of(HttpContext http) => http.Features.Get<ConnectedClient>()?.Memory;
+    public static ConnectionMemory? Of(HttpContext http) => http.Features.Get<ClientConnection>()?.Memory;
 
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1) => all.Blocks.Rent(minBufferSize, this);
 
@@ -49,7 +49,7 @@ sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Action<Conn
     {
         if (!HasRoom(use))
         {
-            AdmissionMetrics.RejectedForMemory.Add();
+            FlowControlMetrics.RejectedForMemory.Add();
             return false;
         }
         Add(added);

@@ -1,13 +1,13 @@
 namespace Store.Server;
 
-/// <summary>Costs are in whatever the queue shares: requests, or bytes.</summary>
-/// <param name="Alone">What one client may hold while nobody else has asked lately.</param>
-/// <param name="BesideOthers">What each may hold while others ask, too: it bounds what a newcomer finds in front of
-/// it.</param>
-/// <param name="Total">What all may hold together.</param>
-/// <param name="Lately">In the ticks of whoever calls. Whoever holds something counts for <see cref="HolderFactor"/>
-/// times as long.</param>
-readonly record struct FairLimits(long Alone, long BesideOthers, long Total, long Lately)
+/// <summary>The limits of a <see cref="FairQueue"/>, in the unit of its costs: requests or bytes.</summary>
+/// <param name="PerClient">What a client may hold while no other client is active.</param>
+/// <param name="PerClientContended">What a client may hold while others are active. It bounds the work ahead of a new
+/// client's request.</param>
+/// <param name="Total">What all clients may hold together.</param>
+/// <param name="ContentionWindow">How many ticks a client counts as active after a request. While it holds permits,
+/// it counts <see cref="HolderFactor"/> times as long.</param>
+readonly record struct FairLimits(long PerClient, long PerClientContended, long Total, long ContentionWindow)
 {
     public const int HolderFactor = 25;
 
@@ -15,8 +15,8 @@ readonly record struct FairLimits(long Alone, long BesideOthers, long Total, lon
     public long Guaranteed { get; init; }
 }
 
-/// <summary>One client's part in a queue. It belongs to the queue from the first request on.</summary>
-sealed class Share
+/// <summary>One client's state in one <see cref="FairQueue"/>, which alone modifies it.</summary>
+sealed class FairShare
 {
     /// <summary>Orders shares that have had equally much; zero until the queue has met the client.</summary>
     internal long Id { get; set; }
@@ -26,33 +26,32 @@ sealed class Share
     /// <summary>The virtual time at which this client has used up what it was given.</summary>
     internal long UsedUntil { get; set; }
 
-    internal LinkedList<Ticket> Line { get; } = [];
+    internal LinkedList<FairQueueEntry> Queue { get; } = [];
 
     /// <summary>May be asked beside the queue's caller: the number of a moment ago.</summary>
-    public int Waiting => Line.Count;
+    public int Waiting => Queue.Count;
 }
 
-/// <summary>Somebody who waits.</summary>
-class Ticket(Share share, long cost)
+class FairQueueEntry(FairShare share, long cost)
 {
-    public Share Share => share;
+    public FairShare Share => share;
 
     public long Cost => cost;
 }
 
 /// <summary>
-/// Shares a capacity between clients by start-time fair queueing: whoever has had the least comes next, whatever the
-/// others have asked for. Pure: time comes in as ticks, and one caller at a time.
+/// Divides a capacity between clients by start-time fair queueing: the client that has received the least is served
+/// next. It reads no clock and is not thread-safe.
 /// </summary>
 /// <remarks>
-/// One client keeps 10,000 requests in flight, another one. While the first is alone it holds
-/// <see cref="FairLimits.Alone"/>, and the capacity is never idle. With the first request of the second it falls back
-/// to <see cref="FairLimits.BesideOthers"/>, as its requests are done; the second never waits, since it holds less.
+/// Client A keeps 10,000 requests in flight, and client B one. While A is alone, it holds
+/// <see cref="FairLimits.PerClient"/>, so the capacity is never idle. After B's first request, A falls back to
+/// <see cref="FairLimits.PerClientContended"/> as its requests complete. B never waits, since it holds less.
 /// </remarks>
 sealed class FairQueue(FairLimits limits)
 {
-    readonly SortedSet<Share> waiting = new(
-        Comparer<Share>.Create((a, b) => (a.UsedUntil, a.Id).CompareTo((b.UsedUntil, b.Id)))
+    readonly SortedSet<FairShare> waiting = new(
+        Comparer<FairShare>.Create((a, b) => (a.UsedUntil, a.Id).CompareTo((b.UsedUntil, b.Id)))
     );
     long held;
     long met;
@@ -62,37 +61,37 @@ sealed class FairQueue(FairLimits limits)
 
     /// <summary>The next in line did not fit into the total: nobody may overtake it.</summary>
     bool isFull;
-    (Share? Who, long At) last;
-    (Share? Who, long At) lastOther;
+    (FairShare? Share, long At) last;
+    (FairShare? Share, long At) lastOther;
 
-    /// <summary>Those who wait.</summary>
     public int Waiting { get; private set; }
 
-    /// <summary>True: it holds the cost now. False: <see cref="Wait"/>.</summary>
-    public bool TryEnter(Share who, long cost, long ticks)
+    /// <summary>True: it holds the cost now. False: <see cref="Enqueue"/>.</summary>
+    public bool TryAcquire(FairShare share, long cost, long ticks)
     {
-        Notice(who, ticks);
-        var isGuaranteed = who.Held + cost <= limits.Guaranteed;
-        if (who.Line.Count > 0 || (!isGuaranteed && (isFull || Obstacle(who, cost, ticks) != Obstacles.None)))
+        Notice(share, ticks);
+        var isGuaranteed = share.Held + cost <= limits.Guaranteed;
+        if (share.Queue.Count > 0 || (!isGuaranteed && (isFull || Obstacle(share, cost, ticks) != Obstacles.None)))
             return false;
-        Take(who, cost);
+        Take(share, cost);
         return true;
     }
 
     /// <summary>What a client may hold now.</summary>
-    public long LimitOf(Share who, long ticks) => IsAlone(who, ticks) ? limits.Alone : limits.BesideOthers;
+    public long LimitOf(FairShare share, long ticks) =>
+        IsAlone(share, ticks) ? limits.PerClient : limits.PerClientContended;
 
-    public LinkedListNode<Ticket> Wait(Ticket ticket)
+    public LinkedListNode<FairQueueEntry> Enqueue(FairQueueEntry entry)
     {
-        var place = ticket.Share.Line.AddLast(ticket);
-        if (ticket.Share.Line.Count == 1)
-            waiting.Add(ticket.Share);
+        var place = entry.Share.Queue.AddLast(entry);
+        if (entry.Share.Queue.Count == 1)
+            waiting.Add(entry.Share);
         Waiting++;
         return place;
     }
 
     /// <summary>False when its turn had come already.</summary>
-    public bool GiveUp(LinkedListNode<Ticket> place)
+    public bool Cancel(LinkedListNode<FairQueueEntry> place)
     {
         if (place.List is null)
             return false;
@@ -101,22 +100,22 @@ sealed class FairQueue(FairLimits limits)
         return true;
     }
 
-    public void Leave(Share who, long cost)
+    public void Release(FairShare share, long cost)
     {
-        who.Held -= cost;
+        share.Held -= cost;
         held -= cost;
         isFull = false;
     }
 
     /// <summary>The next whose turn has come; it holds its cost now. To be asked until there is none, after each
-    /// <see cref="Wait"/>, <see cref="Leave"/> and <see cref="GiveUp"/>.</summary>
-    public Ticket? Next(long ticks)
+    /// <see cref="Enqueue"/>, <see cref="Release"/> and <see cref="Cancel"/>.</summary>
+    public FairQueueEntry? Next(long ticks)
     {
         if (isFull)
             return null;
         foreach (var share in waiting)
         {
-            var place = share.Line.First!;
+            var place = share.Queue.First!;
             switch (Obstacle(share, place.Value.Cost, ticks))
             {
                 case Obstacles.Total:
@@ -138,52 +137,52 @@ sealed class FairQueue(FairLimits limits)
         Total,
     }
 
-    Obstacles Obstacle(Share who, long cost, long ticks) =>
+    Obstacles Obstacle(FairShare share, long cost, long ticks) =>
         // Something larger than every limit must be let in some time, too.
-        who.Held > 0
-        && who.Held + cost > LimitOf(who, ticks)
+        share.Held > 0
+        && share.Held + cost > LimitOf(share, ticks)
             ? Obstacles.OwnLimit
         : held > 0 && held + cost > limits.Total ? Obstacles.Total
         : Obstacles.None;
 
-    void Take(Share who, long cost)
+    void Take(FairShare share, long cost)
     {
-        now = Math.Max(now, who.UsedUntil);
-        var isWaiting = who.Line.Count > 0 && waiting.Remove(who);
-        who.UsedUntil = now + cost;
+        now = Math.Max(now, share.UsedUntil);
+        var isWaiting = share.Queue.Count > 0 && waiting.Remove(share);
+        share.UsedUntil = now + cost;
         if (isWaiting)
-            waiting.Add(who);
-        who.Held += cost;
+            waiting.Add(share);
+        share.Held += cost;
         held += cost;
     }
 
-    void Remove(LinkedListNode<Ticket> place)
+    void Remove(LinkedListNode<FairQueueEntry> place)
     {
         var share = place.Value.Share;
-        share.Line.Remove(place);
-        if (share.Line.Count == 0)
+        share.Queue.Remove(place);
+        if (share.Queue.Count == 0)
             waiting.Remove(share);
         Waiting--;
     }
 
-    void Notice(Share who, long ticks)
+    void Notice(FairShare share, long ticks)
     {
-        if (who.Id == 0)
-            who.Id = ++met;
-        if (last.Who != who)
+        if (share.Id == 0)
+            share.Id = ++met;
+        if (last.Share != share)
             lastOther = last;
-        last = (who, ticks);
+        last = (share, ticks);
     }
 
     /// <summary>
-    /// Others who hold something count for longer, though not for ever. (1) All requests of a small client stand behind
-    /// those of a large one; (2) so it asks for nothing new;
-    /// (3) taken for gone, it would find still more in front of it the next time.
+    /// Clients that hold permits count as active for longer. A small client whose requests all wait behind those of a
+    /// large one sends nothing new. If it counted as inactive, its next request would find even more ahead of it.
     /// </summary>
-    bool IsAlone(Share who, long ticks)
+    bool IsAlone(FairShare share, long ticks)
     {
-        var (other, at) = last.Who == who ? lastOther : last;
+        var (other, at) = last.Share == share ? lastOther : last;
         return other is null
-            || ticks - at > (held > who.Held ? FairLimits.HolderFactor * limits.Lately : limits.Lately);
+            || ticks - at
+                > (held > share.Held ? FairLimits.HolderFactor * limits.ContentionWindow : limits.ContentionWindow);
     }
 }

@@ -46,9 +46,9 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
     readonly MessageParser parser;
     readonly bool hasOneRequest;
     readonly int messageBytesMax;
-    readonly TimeSpan patience;
-    readonly ClientTurns arrivals;
-    readonly ConnectedClient.Arrival arrival;
+    readonly TimeSpan timeout;
+    readonly ClientLimiter arrivals;
+    readonly ClientConnection.PartialRequest arrival;
     readonly CancellationToken ended;
 
     /// <summary>The last read, perhaps under way.</summary>
@@ -59,7 +59,7 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         hasEnded;
 
     /// <summary>Of a long message. The service may hold the one request of a call for as long as that waits.</summary>
-    Admission.Lease memory;
+    FairLimiter.Permit memory;
 
     /// <summary>What Grpc.AspNetCore has yet to take, as a frame of its own.</summary>
     ReadOnlySequence<byte> message;
@@ -69,14 +69,14 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         CallKind method,
         bool isLetIn,
         int messageBytesMax,
-        Sharing sharing,
+        FlowController flow,
         CancellationToken ended
     )
     {
         (this.http, this.isLetIn, this.messageBytesMax, this.ended) = (http, isLetIn, messageBytesMax, ended);
         (parser, hasOneRequest, _) = method;
-        (patience, arrivals) = (sharing.Patience.Time, sharing.ArrivalsOf(http));
-        (inner, arrival) = (http.Request.BodyReader, ConnectedClient.Arrive(http));
+        (timeout, arrivals) = (flow.SendTimeout.Time, flow.Bytes.Requests.For(http));
+        (inner, arrival) = (http.Request.BodyReader, ClientConnection.BeginPartialRequest(http));
     }
 
     public PipeReader Reader => this;
@@ -87,7 +87,7 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         RequestDelegate next,
         bool isOpen,
         int messageBytesMax,
-        Sharing sharing
+        FlowController flow
     )
     {
         // Routing would take a method's name in any case, and serve what nobody here has looked at.
@@ -99,17 +99,17 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
 
         // The first stream of a connection counts for its address: its login was not looked at yet.
         var (account, bytes) = (ConnectionMemory.Of(http), BytesOf(http.Request));
-        if (account?.TryAdd(bytes, method.Stays ? MemoryUse.Lasting : MemoryUse.Request) == false)
+        if (account?.TryAdd(bytes, method.Stays ? MemoryUse.LongLived : MemoryUse.Request) == false)
         {
             UnaryEndpoint.Refuse(http, StatusMapping.ToStatus(StoreError.TooManyRequests));
             return;
         }
 
         // Behind the gateway the connection's own request counts already.
-        var use = InnerCall.Is(http) ? null : http.Features.Get<ConnectedClient>()?.Use;
+        var use = InnerCall.Is(http) ? null : http.Features.Get<ClientConnection>()?.Use;
         use?.Begin();
         using var ending = new CancellationTokenSource();
-        var requests = new StreamRequests(http, method, isOpen, messageBytesMax, sharing, ending.Token);
+        var requests = new StreamRequests(http, method, isOpen, messageBytesMax, flow, ending.Token);
         http.Features.Set<IRequestBodyPipeFeature>(requests);
         try
         {
@@ -155,7 +155,7 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, ended);
         // Its end must come, too: nobody is asked for a login before.
         if (hasOneRequest)
-            late.CancelAfter(patience);
+            late.CancelAfter(timeout);
         try
         {
             return await NextAsync(late);
@@ -283,13 +283,13 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         {
             late.CancelAfter(Timeout.InfiniteTimeSpan);
             using var gone = CancellationTokenSource.CreateLinkedTokenSource(late.Token, http.RequestAborted);
-            Hold(await arrivals.EnterAsync(gone.Token, bytes));
+            Hold(await arrivals.AcquireAsync(gone.Token, bytes));
         }
-        late.CancelAfter(patience);
+        late.CancelAfter(timeout);
     }
 
     /// <summary>In place of what was held before.</summary>
-    void Hold(Admission.Lease lease)
+    void Hold(FairLimiter.Permit lease)
     {
         memory.Dispose();
         memory = lease;

@@ -11,7 +11,7 @@ sealed class GatewayRequests(MethodDescriptor method, JsonValues values, Gateway
     /// <summary>Nothing at all is an empty message, if the method wants one.</summary>
     public async ValueTask<(IMessage? Request, Status? Problem)> FirstAsync(HttpContext http)
     {
-        using var arrival = ConnectedClient.Arrive(http);
+        using var arrival = ClientConnection.BeginPartialRequest(http);
         try
         {
             var (request, problem) = await NextAsync(http.RequestAborted);

@@ -57,15 +57,15 @@ sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, Gatewa
         Func<ReadOnlyMemory<byte>, Status, Task> sendLine
     )
     {
-        var sharing = bounds.Sharing;
+        var flow = bounds.Flow;
         var isLarge = bytes > SmallBytes;
         using var held = isLarge
-            ? await sharing.JsonOf(http).EnterAsync(http.RequestAborted, JsonCost * bytes)
+            ? await flow.Bytes.Json.For(http).AcquireAsync(http.RequestAborted, JsonCost * bytes)
             : default;
         if (await call.ReadAsync() is not { } message)
             return false;
         var sending = sendLine(Line("result", json => MessageWriter.Write(json, message)), Status.DefaultSuccess);
-        await (isLarge ? sharing.JsonPatience.SendAsync(sending) : sending);
+        await (isLarge ? flow.JsonSendTimeout.SendAsync(sending) : sending);
         if (isLarge)
             line = new();
         return true;

@@ -173,7 +173,7 @@ sealed class InnerCall
         var features = new FeatureCollection();
         features.Set<IHttpRequestFeature>(new HttpRequestFeature());
         features.Set<IHttpResponseFeature>(response);
-        features.Set(outer.Features.Get<ConnectedClient>());
+        features.Set(outer.Features.Get<ClientConnection>());
         features.Set<IServiceProvidersFeature>(new ServiceProvidersFeature { RequestServices = outer.RequestServices });
         features.Set<IHttpConnectionFeature>(outer.Features.Get<IHttpConnectionFeature>());
         features.Set<IHttpResponseBodyFeature>(this);

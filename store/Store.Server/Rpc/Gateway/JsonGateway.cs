@@ -18,7 +18,7 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
     /// <summary>Responses above this size are never held whole.</summary>
     const int WholeBytesMax = 1 << 20;
 
-    readonly Patience patience = bounds.Sharing.Patience;
+    readonly SendTimeout sendTimeout = bounds.Flow.SendTimeout;
 
     /// <summary>The middleware.</summary>
     public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
@@ -30,7 +30,7 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
         {
             await RouteAsync(http);
         }
-        catch (NotTakenException)
+        catch (SendTimeoutException)
         {
             http.Abort();
         }
@@ -77,7 +77,7 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
         {
             Begin(http);
             // What broke off cannot be told any more, but by the missing end.
-            using var large = new LargeResponse(method.OutputType, size, http.Response.BodyWriter, patience);
+            using var large = new LargeResponse(method.OutputType, size, http.Response.BodyWriter, sendTimeout);
             if (await call.CopyAsync(large, http.RequestAborted))
                 await call.StatusAsync();
             else
@@ -99,9 +99,11 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
 
     /// <summary>Memory for the message, or for its largest row, and for the same as JSON until the client has read
     /// it.</summary>
-    ValueTask<Admission.Lease> HoldAsync(HttpContext http, long? bytes) =>
+    ValueTask<FairLimiter.Permit> HoldAsync(HttpContext http, long? bytes) =>
         bytes is > UnaryEndpoint.ShortMessageBytes and var size
-            ? bounds.Sharing.JsonOf(http).EnterAsync(http.RequestAborted, 3 * Math.Min(size, WholeBytesMax * 3 / 2))
+            ? bounds
+                .Flow.Bytes.Json.For(http)
+                .AcquireAsync(http.RequestAborted, 3 * Math.Min(size, WholeBytesMax * 3 / 2))
             : default;
 
     async Task StreamAsync(HttpContext http, MethodDescriptor method)
@@ -152,6 +154,6 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
         http.Response.ContentType = "application/json";
         http.Response.ContentLength = body.WrittenCount;
         http.Response.BodyWriter.Write(body.WrittenSpan);
-        await patience.FlushAsync(http.Response.BodyWriter, http.RequestAborted);
+        await sendTimeout.FlushAsync(http.Response.BodyWriter, http.RequestAborted);
     }
 }

@@ -19,10 +19,10 @@ sealed class JsonValues(PipeReader body, JsonLimits limits, TimeProvider time) :
     static readonly JsonReaderOptions Options = new() { AllowMultipleValues = true };
 
     bool isFirst = true;
-    Admission.Lease memory;
+    FairLimiter.Permit memory;
 
     /// <summary>Where a long value waits for memory, which it has until the next one is asked for.</summary>
-    public ClientTurns Turns { get; init; }
+    public ClientLimiter Turns { get; init; }
 
     /// <summary>Null at the end.</summary>
     /// <exception cref="FormatException">What comes next is no JSON.</exception>
@@ -56,7 +56,7 @@ sealed class JsonValues(PipeReader body, JsonLimits limits, TimeProvider time) :
                     throw new TimeoutException($"the request did not arrive within {limits.Time.TotalSeconds} s");
                 if (isHeld || progress.Seen <= UnaryEndpoint.ShortMessageBytes)
                     continue;
-                (memory, isHeld) = (await Turns.EnterAsync(cancellationToken, limits.Bytes), true);
+                (memory, isHeld) = (await Turns.AcquireAsync(cancellationToken, limits.Bytes), true);
                 // The client could not hurry meanwhile.
                 started = time.GetTimestamp();
                 timer?.Change(limits.Time, Timeout.InfiniteTimeSpan);

@@ -10,7 +10,7 @@ namespace Store.Server;
 /// one by one; all its other fields, which are few and small, are collected until the next row or the end.
 /// </summary>
 /// <param name="bytes">Of the message.</param>
-sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output, Patience patience) : IDisposable
+sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output, SendTimeout sendTimeout) : IDisposable
 {
     const int FlushBytes = 64 * 1024;
 
@@ -39,7 +39,7 @@ sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output
                 continue;
             json.Flush();
             flushed = json.BytesCommitted;
-            await patience.FlushAsync(output, cancellationToken);
+            await sendTimeout.FlushAsync(output, cancellationToken);
         }
 
         return buffer;
@@ -51,7 +51,7 @@ sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output
         WriteCollected();
         json.WriteEndObject();
         json.Flush();
-        await patience.FlushAsync(output, cancellationToken);
+        await sendTimeout.FlushAsync(output, cancellationToken);
     }
 
     public void Dispose() => json.Dispose();

@@ -25,16 +25,16 @@ static class PlainAnswer
         if (HttpMethods.IsHead(http.Request.Method))
             return;
         // On the ports of metrics and of members Kestrel itself ends whoever is too slow.
-        if (http.RequestServices.GetService<Sharing>() is not { } sharing)
+        if (http.RequestServices.GetService<FlowController>() is not { } flow)
         {
             await http.Response.Body.WriteAsync(body, http.RequestAborted);
             return;
         }
         try
         {
-            await sharing.Patience.WriteAsync(http.Response.BodyWriter, body, http.RequestAborted);
+            await flow.SendTimeout.WriteAsync(http.Response.BodyWriter, body, http.RequestAborted);
         }
-        catch (NotTakenException)
+        catch (SendTimeoutException)
         {
             // All of it: over HTTP/2 thousands of other answers may wait there.
             http.Features.Get<IConnectionLifetimeFeature>()?.Abort();

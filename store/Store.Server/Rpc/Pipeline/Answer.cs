@@ -56,10 +56,10 @@ readonly struct Answer
     public static implicit operator Answer(StoreError error) => new(error, null, null);
 
     /// <summary>Writes the encoded message; only a large range waits for the client on the way.</summary>
-    public ValueTask WriteAsync(PipeWriter writer, Patience patience)
+    public ValueTask WriteAsync(PipeWriter writer, SendTimeout sendTimeout)
     {
         if (range is not null)
-            return range.WriteAsync(writer, patience);
+            return range.WriteAsync(writer, sendTimeout);
         message!.WriteTo((IBufferWriter<byte>)writer);
         return default;
     }
@@ -93,16 +93,16 @@ readonly struct Caller(
 
     public CancellationToken Aborted => http.RequestAborted;
 
-    public Client Client => ConnectedClient.Of(http);
+    public Client Client => ClientConnection.Of(http);
 
     public bool IsNobody => credentials.IsNobody;
 
-    public ValueTask<Admission.Lease> TakeMemoryAsync(Admission memory, long bytes) =>
-        TakeTurnAsync(memory, Client.Memory, bytes);
+    public ValueTask<FairLimiter.Permit> TakeMemoryAsync(FairLimiter memory, long bytes) =>
+        TakeTurnAsync(memory, bytes);
 
     /// <summary>Takes the memory of an answer before there is one. The client holds it until it has taken the answer; a
     /// call that fails gives it back at once.</summary>
-    public async ValueTask<Answer> WithMemoryAsync(Admission memory, long bytes, Func<ValueTask<Answer>> answerAsync)
+    public async ValueTask<Answer> WithMemoryAsync(FairLimiter memory, long bytes, Func<ValueTask<Answer>> answerAsync)
     {
         var lease = await TakeMemoryAsync(memory, bytes);
         var answered = false;
@@ -119,9 +119,9 @@ readonly struct Caller(
         }
     }
 
-    public ValueTask<Admission.Lease> TakeTurnAsync(Admission admission, Share who, long cost)
+    public ValueTask<FairLimiter.Permit> TakeTurnAsync(FairLimiter limiter, long cost)
     {
-        var turn = admission.EnterAsync(who, cost, Aborted);
+        var turn = limiter.AcquireAsync(Client, cost, Aborted);
         return request?.TakeTurnAsync(turn) ?? turn;
     }
 

@@ -19,12 +19,12 @@ static class ClientApiVersion
     /// <summary>Clients can make up versions; each takes memory.</summary>
     const int VersionsMax = 64;
 
-    static readonly LabelledTally Requests = StoreMetrics.LabelledCounter(
+    static readonly LabeledCounter Requests = StoreMetrics.LabelledCounter(
         "etcd_server_client_requests_total",
         "The total number of client requests per client version."
     );
-    static readonly ConcurrentDictionary<string, (Tally Unary, Tally Stream)> Known = new(StringComparer.Ordinal);
-    static readonly (Tally Unary, Tally Stream) Unknown = Count("unknown");
+    static readonly ConcurrentDictionary<string, (Counter Unary, Counter Stream)> Known = new(StringComparer.Ordinal);
+    static readonly (Counter Unary, Counter Stream) Unknown = Count("unknown");
 
     /// <summary>Counts the request. False: it is to be refused.</summary>
     public static bool Admit(IHeaderDictionary headers, bool isStream)
@@ -41,7 +41,7 @@ static class ClientApiVersion
         return true;
     }
 
-    static (Tally Unary, Tally Stream) Count(string version) =>
+    static (Counter Unary, Counter Stream) Count(string version) =>
         (
             Requests.Of(("client_api_version", version), ("type", "unary")),
             Requests.Of(("client_api_version", version), ("type", "stream"))

@@ -42,7 +42,7 @@ sealed class ClientStream : IDisposable
         ServerCallContext context,
         ReplicaLoop loop,
         AccessControl access,
-        LeaderLoss leaderLoss,
+        LeaderLossMonitor leaderLoss,
         IHostApplicationLifetime lifetime,
         bool servedByLearners = false
     )

@@ -24,17 +24,17 @@ sealed class GrpcMetrics
     readonly string labels;
     readonly string[] handledLabels;
     readonly bool isUnary;
-    readonly Tally started = new(),
+    readonly Counter started = new(),
         received = new(),
         sent = new();
-    readonly Tally[] handled = [.. Codes.Select(_ => new Tally())];
-    readonly Distribution seconds = new(Buckets);
+    readonly Counter[] handled = [.. Codes.Select(_ => new Counter())];
+    readonly Histogram seconds = new(Buckets);
 
     /// <summary>Null for what etcd does not time.</summary>
     readonly string? kind;
 
     /// <summary>Of good and failed requests, and the same of those that only read; each from its first value.</summary>
-    readonly Distribution?[] times = new Distribution?[4];
+    readonly Histogram?[] times = new Histogram?[4];
 
     static GrpcMetrics()
     {
@@ -109,7 +109,7 @@ sealed class GrpcMetrics
             _ => null,
         };
 
-    Distribution TimesOf(bool failed, bool onlyRead) =>
+    Histogram TimesOf(bool failed, bool onlyRead) =>
         times[(onlyRead ? 2 : 0) + (failed ? 1 : 0)] ??= StoreMetrics.RequestSeconds.Of(
             ("type", onlyRead && kind == "Txn" ? "ReadonlyTxn" : kind!),
             ("success", failed ? "false" : "true")

@@ -104,7 +104,7 @@ sealed class Listener
                 connection.Features.Set(
                     new Visitor(this, connection.Features.GetRequiredFeature<ConnectionSlot>().Use)
                 );
-                connection.Features.Set(new MetricsPage.Reader());
+                connection.Features.Set(new MetricsEndpoint.Reader());
                 return next(connection);
             }
         );

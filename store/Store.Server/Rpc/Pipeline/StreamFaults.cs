@@ -52,7 +52,7 @@ sealed class StreamFaults(ReplicaLoop loop, ILoggerFactory logging) : Intercepto
         {
             await stream();
         }
-        catch (NotTakenException exception)
+        catch (SendTimeoutException exception)
         {
             context.GetHttpContext().Abort();
             throw new RpcException(new(StatusCode.Unavailable, exception.Message));

@@ -25,7 +25,7 @@ sealed class UnaryEndpoint(
     IEnumerable<UnaryMethod> methods,
     int messageBytesMax,
     ReplicaLoop loop,
-    Sharing sharing,
+    FlowController flow,
     RunningRequests running,
     SlowRequests slow,
     ILogger logger
@@ -35,7 +35,7 @@ sealed class UnaryEndpoint(
     public const int ShortMessageBytes = 64 << 10;
 
     /// <summary>That the client takes a shorter answer is not waited for. Its turn would be held meanwhile, and what
-    /// the client says of its room may stand behind its other requests (<see cref="PacedInput"/>).</summary>
+    /// the client says of its room may stand behind its other requests (<see cref="BackpressureReader"/>).</summary>
     const int ShortAnswerBytes = RangePieces.FlushBytes;
 
     const string ContentType = "application/grpc";
@@ -67,7 +67,7 @@ sealed class UnaryEndpoint(
             return Task.CompletedTask;
         }
         if (!methods.TryGetValue(request.Path.Value!, out var method))
-            return StreamRequests.ServeAsync(http, next, isOpen: !loop.View.Auth.Enabled, messageBytesMax, sharing);
+            return StreamRequests.ServeAsync(http, next, isOpen: !loop.View.Auth.Enabled, messageBytesMax, flow);
         return ServeAsync(http, method);
     }
 
@@ -95,9 +95,9 @@ sealed class UnaryEndpoint(
     {
         var start = method.Metrics.Start();
         var span = RpcSpans.Start(http);
-        var connected = http.Features.Get<ConnectedClient>();
+        var connected = http.Features.Get<ClientConnection>();
         connected?.Use.Begin();
-        var request = running.Enter(method.Path, connected?.Of(http.Request.Headers) ?? Client.Nobody, start);
+        var request = running.Enter(method.Path, connected?.Of(http.Request.Headers) ?? Client.Anonymous, start);
         var code = StatusCode.OK;
         try
         {
@@ -142,7 +142,7 @@ sealed class UnaryEndpoint(
 
     async ValueTask<StatusCode> AnswerAsync(HttpContext http, UnaryMethod method, RunningRequest request)
     {
-        var use = method.WaitsForOthers ? MemoryUse.Lasting : MemoryUse.Request;
+        var use = method.WaitsForOthers ? MemoryUse.LongLived : MemoryUse.Request;
         var (answer, problem) = request.TryHold(ConnectionMemory.CallBytes, use)
             ? await CallAsync(http, method, request)
             : (State.StoreError.TooManyRequests, null);
@@ -177,14 +177,14 @@ sealed class UnaryEndpoint(
     )
     {
         var reader = http.Request.BodyReader;
-        Arrival? arrival = null;
+        PartialRequest? arrival = null;
         try
         {
             while (true)
             {
                 if (!reader.TryRead(out var read))
                 {
-                    arrival ??= new(http, sharing.Patience.Time);
+                    arrival ??= new(http, flow.SendTimeout.Time);
                     read = await reader.ReadAsync(arrival.Late);
                 }
                 var buffer = read.Buffer;
@@ -194,12 +194,12 @@ sealed class UnaryEndpoint(
                     StoreMetrics.ClientReceivedBytes.Add(buffer.Length);
                     if (compressed && problem is null)
                     {
-                        arrival ??= new(http, sharing.Patience.Time);
+                        arrival ??= new(http, flow.SendTimeout.Time);
                         (message, problem) = await DecompressAsync(http, message, request, arrival);
                     }
                     request.Take(message);
                     var waitsForLeader = !loop.HasLeader;
-                    if (problem is null && !method.WaitsForOthers && !TryEnter(http, request.Client, message.Length))
+                    if (problem is null && !method.WaitsForOthers && !TryAcquire(http, request.Client, message.Length))
                         problem = await WaitAsync(http, request, message.Length);
                     // Longer messages are bounded by their turns, or by the memory for their arrival.
                     request.Hold(method.WaitsForOthers ? message.Length : Math.Min(message.Length, ShortMessageBytes));
@@ -228,9 +228,9 @@ sealed class UnaryEndpoint(
                 reader.AdvanceTo(buffer.Start, buffer.End);
                 if (read.IsCompleted)
                     return (default, new Status(StatusCode.Internal, "the request ended before its message"));
-                arrival ??= new(http, sharing.Patience.Time);
+                arrival ??= new(http, flow.SendTimeout.Time);
                 if (request.MessageBytes > ShortMessageBytes && !arrival.IsHeld)
-                    await arrival.HoldAsync(sharing.Arrivals, request, request.MessageBytes);
+                    await arrival.HoldAsync(flow.Bytes.Requests, request, request.MessageBytes);
             }
         }
         finally
@@ -245,7 +245,7 @@ sealed class UnaryEndpoint(
         HttpContext http,
         ReadOnlySequence<byte> message,
         RunningRequest request,
-        Arrival arrival
+        PartialRequest arrival
     )
     {
         if (http.Request.Headers["grpc-encoding"] != "gzip")
@@ -255,7 +255,7 @@ sealed class UnaryEndpoint(
         }
 
         var bytesMax = Math.Min(messageBytesMax, RequestFrame.GrowthMax * message.Length);
-        await arrival.HoldAsync(sharing.Arrivals, request, bytesMax);
+        await arrival.HoldAsync(flow.Bytes.Requests, request, bytesMax);
         try
         {
             return RequestFrame.Decompress(message, messageBytesMax) is { } plain
@@ -270,11 +270,11 @@ sealed class UnaryEndpoint(
 
     /// <summary>Without a leader requests do not work, they wait: what can be answered all the same must not stand
     /// behind them.</summary>
-    bool TryEnter(HttpContext http, Client client, long bytes)
+    bool TryAcquire(HttpContext http, Client client, long bytes)
     {
         if (!loop.HasLeader)
             return true;
-        if (!sharing.Requests.TryEnter(client.Requests, CostOf(bytes), out var place))
+        if (!flow.Requests.TryAcquire(client, FlowController.RequestCost(bytes), out var place))
             return false;
         Leave(http, place);
         return true;
@@ -283,17 +283,17 @@ sealed class UnaryEndpoint(
     /// <summary>Null once the client's turn has come.</summary>
     async ValueTask<Status?> WaitAsync(HttpContext http, RunningRequest request, long bytes)
     {
-        var share = request.Client.Requests;
-        if (sharing.Requests.IsOverrun(share))
+        var share = request.Client;
+        if (flow.Requests.IsQueueFull(share))
             return StatusMapping.ToStatus(State.StoreError.TooManyRequests);
-        var turn = sharing.Requests.EnterAsync(share, CostOf(bytes), http.RequestAborted);
+        var turn = flow.Requests.AcquireAsync(share, FlowController.RequestCost(bytes), http.RequestAborted);
         Leave(http, await request.TakeTurnAsync(turn));
         return null;
     }
 
     /// <summary>Not before the client has taken the answer, if that is not short: what it leaves lying counts as much
     /// as what it asks for.</summary>
-    static void Leave(HttpContext http, Admission.Lease place) =>
+    static void Leave(HttpContext http, FairLimiter.Permit place) =>
         http.Response.OnCompleted(
             static place =>
             {
@@ -304,14 +304,12 @@ sealed class UnaryEndpoint(
         );
 
     /// <summary>In requests: a long one is as much work as several.</summary>
-    static long CostOf(long bytes) => 1 + bytes / Admission.RequestUnitBytes;
-
     /// <summary>A request that has not come whole. It is given up when that takes too long.</summary>
-    sealed class Arrival(HttpContext http, TimeSpan patience) : IDisposable
+    sealed class PartialRequest(HttpContext http, TimeSpan timeout) : IDisposable
     {
-        readonly CancellationTokenSource late = new(patience);
-        ConnectedClient.Arrival counted = ConnectedClient.Arrive(http);
-        Admission.Lease memory;
+        readonly CancellationTokenSource late = new(timeout);
+        ClientConnection.PartialRequest counted = ClientConnection.BeginPartialRequest(http);
+        FairLimiter.Permit memory;
 
         public CancellationToken Late => late.Token;
 
@@ -319,14 +317,14 @@ sealed class UnaryEndpoint(
 
         /// <summary>The memory that a long one takes. Its client cannot hurry while it waits for that. What was held
         /// before is given back first: two who hold some and want more would wait for each other.</summary>
-        public async ValueTask HoldAsync(Admission arrivals, RunningRequest request, long bytes)
+        public async ValueTask HoldAsync(FairLimiter arrivals, RunningRequest request, long bytes)
         {
             memory.Dispose();
             memory = default;
             late.CancelAfter(Timeout.InfiniteTimeSpan);
-            var turn = arrivals.EnterAsync(request.Client.Arrivals, bytes, http.RequestAborted);
+            var turn = arrivals.AcquireAsync(request.Client, bytes, http.RequestAborted);
             (memory, IsHeld) = (await request.TakeTurnAsync(turn), true);
-            late.CancelAfter(patience);
+            late.CancelAfter(timeout);
         }
 
         /// <summary>It is there, and keeps its memory.</summary>
@@ -388,9 +386,9 @@ sealed class UnaryEndpoint(
         http.Response.ContentType = ContentType;
         var writer = http.Response.BodyWriter;
         WritePrefix(writer, (uint)size);
-        await answer.WriteAsync(writer, sharing.Patience);
+        await answer.WriteAsync(writer, flow.SendTimeout);
         if (size > ShortAnswerBytes)
-            await sharing.Patience.FlushAsync(writer);
+            await flow.SendTimeout.FlushAsync(writer);
         StoreMetrics.ClientSentBytes.Add(size + RequestFrame.PrefixBytes);
         http.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers[StatusName] = "0";
         return StatusCode.OK;

@@ -18,7 +18,7 @@ abstract class UnaryMethod(string path)
     /// <summary>
     /// Who wants a lock or an office, or looks at one, waits for other clients, for hours perhaps. That is no work, and
     /// whoever ends the wait must not stand behind it. So the call has no turn: each of its steps takes one
-    /// (<see cref="WaitingLine"/>).
+    /// (<see cref="LockQueue"/>).
     /// </summary>
     public static bool MayWait(string path) =>
         path is "/v3lockpb.Lock/Lock" or "/v3electionpb.Election/Campaign" or "/v3electionpb.Election/Observe";

@@ -28,7 +28,7 @@ sealed class RunningRequest(RunningRequests.Group? home, int place)
 
     public string Path { get; private set; } = "";
 
-    public Client Client { get; private set; } = Client.Nobody;
+    public Client Client { get; private set; } = Client.Anonymous;
 
     /// <summary>The account of the request's connection; null if it has none.</summary>
     public ConnectionMemory? Memory { get; set; }

@@ -42,7 +42,7 @@ sealed class SlowRequests(SlownessOptions limits, TimeProvider time, ILogger log
             "SlowRequest",
             "request stats",
             [
-                new("start time", LogLines.TextOf(time.GetLocalNow() - took)),
+                new("start time", EtcdLoggerProvider.TextOf(time.GetLocalNow() - took)),
                 new("time spent", GoDuration.Format(took)),
                 new("remote", request.Client.Name),
                 new("response type", request.Path),

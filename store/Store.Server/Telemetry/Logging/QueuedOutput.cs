@@ -17,7 +17,7 @@ sealed class QueuedOutput : LogOutput
 
     readonly LogOutput output;
     readonly int bytesMax;
-    readonly Tally droppedTotal;
+    readonly Counter droppedTotal;
     readonly Func<long, ReadOnlyMemory<byte>> notice;
     readonly object gate = new();
     ArrayBufferWriter<byte> queued = new();
@@ -28,7 +28,7 @@ sealed class QueuedOutput : LogOutput
 
     /// <param name="bytesMax">The bound of the queue. The batch that is being written can be as large again.</param>
     /// <param name="notice">Formats the line that reports a number of dropped lines.</param>
-    public QueuedOutput(LogOutput output, int bytesMax, Tally droppedTotal, Func<long, ReadOnlyMemory<byte>> notice)
+    public QueuedOutput(LogOutput output, int bytesMax, Counter droppedTotal, Func<long, ReadOnlyMemory<byte>> notice)
     {
         (this.output, this.bytesMax, this.droppedTotal, this.notice) = (output, bytesMax, droppedTotal, notice);
         new Thread(Run) { Name = "log output", IsBackground = true }.Start();

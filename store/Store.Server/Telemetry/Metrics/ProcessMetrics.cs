@@ -12,7 +12,7 @@ static class ProcessMetrics
     /// <summary>Kernel clock ticks a second in /proc: fixed at 100 on every Linux that .NET runs on.</summary>
     public const double TicksPerSecond = 100;
 
-    public static void Observe(MetricTable table)
+    public static void Observe(MetricRegistry table)
     {
         // A chroot may have no /proc. The Go client omits these metrics there, too.
         if (!Directory.Exists(Folder))

@@ -8,7 +8,7 @@ static class RuntimeMetrics
 {
     static readonly string[] Generations = ["gen0", "gen1", "gen2", "loh", "poh"];
 
-    public static void Observe(MetricTable table)
+    public static void Observe(MetricRegistry table)
     {
         table.Add("dotnet_gc_collections_total", "counter", "Collections since the start.", () =>
             Enumerable.Range(0, GC.MaxGeneration + 1).Select(n => Of(n, GC.CollectionCount(n)))

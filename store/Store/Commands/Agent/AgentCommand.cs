@@ -125,7 +125,7 @@ static class AgentCommand
                 Console.WriteLine(Help);
                 return 0;
             }
-            using var lines = LogLines.Open(LogsOf(given), TimeProvider.System);
+            using var lines = EtcdLoggerProvider.Open(LogsOf(given), TimeProvider.System);
             ProcessExit.FlushOnCrash(lines.Flush);
             using var logging = LoggerFactory.Create(builder =>
                 builder.SetMinimumLevel(LogLevel.Trace).AddProvider(lines)

@@ -3,9 +3,10 @@ using System.Buffers.Binary;
 
 namespace Store.Server;
 
-/// <summary>Counts the requests in the bytes of an HTTP/2 connection, however they are cut: each begins with a HEADERS
-/// frame.</summary>
-sealed class RequestCounter
+/// <summary>
+/// Counts the requests in the bytes of an HTTP/2 connection by their HEADERS frames, across buffer boundaries.
+/// </summary>
+sealed class Http2RequestCounter
 {
     const int HeaderBytes = 9;
     const byte HeadersFrame = 1;

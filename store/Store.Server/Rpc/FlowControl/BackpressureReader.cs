@@ -4,15 +4,16 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Store.Server;
 
-/// <summary>An HTTP/2 connection's input, handed on no faster than its client's requests are worked off. What a client
-/// sends beyond its share stays in its own machine's memory. Thousands of requests in flight would else be thousands of
-/// streams here, and each garbage collection would copy what is new of them while everybody waits.</summary>
+/// <summary>
+/// Reads an HTTP/2 connection no faster than its client's requests are processed, so the excess stays in the client's
+/// memory. Thousands of open streams would otherwise lengthen every garbage collection.
+/// </summary>
 /// <remarks>
 /// The input is held up, never stopped: it also brings the frames by which a client takes its answers. (1) All of a
 /// client's requests have their answers lying there;
 /// (2) its next bytes say that it has room for them; (3) held for ever, neither side would go on.
 /// </remarks>
-sealed class PacedInput(PipeReader inner, ConnectedClient client, Admission requests) : PipeReader
+sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairLimiter requests) : PipeReader
 {
     /// <summary>So many may wait for their turn: enough that a client's share is never idle between two
     /// looks.</summary>
@@ -24,7 +25,7 @@ sealed class PacedInput(PipeReader inner, ConnectedClient client, Admission requ
     public const int ArrivingMax = 1000;
     static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(5);
 
-    readonly RequestCounter counter = new();
+    readonly Http2RequestCounter counter = new();
 
     /// <summary>What the reader has seen and not consumed: its requests are counted.</summary>
     long unconsumed;
@@ -71,7 +72,7 @@ sealed class PacedInput(PipeReader inner, ConnectedClient client, Admission requ
     }
 
     int Room =>
-        requests.RoomOf(client.Last.Requests, client.Last.Taken)
+        requests.Available(client.Last, client.Last.Taken)
         + WaitingMax
         - Math.Max(0, client.Last.Arriving - ArrivingMax);
 
@@ -107,9 +108,9 @@ sealed class PacedInput(PipeReader inner, ConnectedClient client, Admission requ
     }
 }
 
-sealed class PacedTransport(IDuplexPipe inner, ConnectedClient client, Admission requests) : IDuplexPipe
+sealed class BackpressureTransport(IDuplexPipe inner, ClientConnection client, FairLimiter requests) : IDuplexPipe
 {
-    public PipeReader Input { get; } = new PacedInput(inner.Input, client, requests);
+    public PipeReader Input { get; } = new BackpressureReader(inner.Input, client, requests);
 
     public PipeWriter Output => inner.Output;
 }

@@ -2,24 +2,26 @@ using System.IO.Pipelines;
 
 namespace Store.Server;
 
-/// <summary>How long a client may take for the next piece of an answer. Its memory, and the state that it is read from,
-/// are held meanwhile.</summary>
-readonly record struct Patience(TimeSpan Time, TimeProvider Clock)
+/// <summary>
+/// Limits how long a client may take to read the next part of a response, which holds memory and a view of the state
+/// meanwhile.
+/// </summary>
+readonly record struct SendTimeout(TimeSpan Time, TimeProvider Clock)
 {
     const int PieceBytes = 64 << 10;
 
     /// <summary>What the answer holds a part of. While nobody waits for that its client may pause for as long as it
     /// likes. Null: it may not.</summary>
-    public Admission? Held { get; init; }
+    public FairLimiter? Held { get; init; }
 
     /// <summary>False when the client is gone.</summary>
-    /// <exception cref="NotTakenException">It did not take the answer in time.</exception>
+    /// <exception cref="SendTimeoutException">It did not take the answer in time.</exception>
     public ValueTask<bool> FlushAsync(PipeWriter writer, CancellationToken cancellationToken = default) =>
         TakenAsync(writer.FlushAsync(cancellationToken));
 
     /// <summary>Writes all of it in pieces: a slow client shows with each that it still reads. False when the client is
     /// gone.</summary>
-    /// <exception cref="NotTakenException">It did not take a piece in time.</exception>
+    /// <exception cref="SendTimeoutException">It did not take a piece in time.</exception>
     public async ValueTask<bool> WriteAsync(
         PipeWriter writer,
         ReadOnlyMemory<byte> bytes,
@@ -33,7 +35,7 @@ readonly record struct Patience(TimeSpan Time, TimeProvider Clock)
     }
 
     /// <summary>Of a message on a stream.</summary>
-    /// <exception cref="NotTakenException">The client did not take it in time.</exception>
+    /// <exception cref="SendTimeoutException">The client did not take it in time.</exception>
     public async Task SendAsync(Task write)
     {
         if (!write.IsCompletedSuccessfully)
@@ -65,12 +67,14 @@ readonly record struct Patience(TimeSpan Time, TimeProvider Clock)
             }
             catch (TimeoutException)
             {
-                AdmissionMetrics.GivenUp.Add();
-                throw new NotTakenException($"the client has not taken its answer for {Time.TotalSeconds} s");
+                FlowControlMetrics.GivenUp.Add();
+                throw new SendTimeoutException($"the client has not taken its answer for {Time.TotalSeconds} s");
             }
         }
     }
 }
 
-/// <summary>What lies there of the answer goes only with its stream: whoever has one ends it.</summary>
-sealed class NotTakenException(string message) : OperationCanceledException(message);
+/// <summary>
+/// The client did not read a response in time. The handler must abort the stream to free the buffered data.
+/// </summary>
+sealed class SendTimeoutException(string message) : OperationCanceledException(message);

@@ -2,12 +2,12 @@ namespace Store.Server;
 
 /// <summary>Charges one stream's watchers to its client.</summary>
 /// <param name="account">Null: there is no limit.</param>
-sealed class WatcherRoom(ConnectionMemory? account)
+sealed class WatchMemoryLimit(ConnectionMemory? account)
 {
     long counted;
 
     /// <summary>The client gets no further watchers.</summary>
-    public bool IsFull => account?.HasRoom(MemoryUse.Lasting) == false;
+    public bool IsFull => account?.HasRoom(MemoryUse.LongLived) == false;
 
     /// <summary>Charges requests that wait. While a client does not read its responses they do not become
     /// watchers.</summary>

@@ -5,7 +5,7 @@ namespace Store.Server;
 
 /// <summary>Buffers for HTTP streams, charged to a connection while they are in use. Unlike Kestrel's pool, this one
 /// retains a bounded amount after a burst.</summary>
-sealed class BufferBlocks : PooledObjectPolicy<BufferBlocks.Block>
+sealed class StreamBufferPool : PooledObjectPolicy<StreamBufferPool.Block>
 {
     const int SmallBytes = 4 << 10;
     const int PooledBytesMax = 128 << 10;
@@ -13,7 +13,7 @@ sealed class BufferBlocks : PooledObjectPolicy<BufferBlocks.Block>
     readonly DefaultObjectPool<Block> blocks;
     readonly ArrayPool<byte> large;
 
-    public BufferBlocks(long retainedBytes)
+    public StreamBufferPool(long retainedBytes)
     {
         blocks = new(this, (int)Math.Max(1, retainedBytes / 2 / SmallBytes));
         large = ArrayPool<byte>.Create(PooledBytesMax, (int)Math.Max(1, retainedBytes / 4 / PooledBytesMax));
@@ -25,7 +25,7 @@ sealed class BufferBlocks : PooledObjectPolicy<BufferBlocks.Block>
 
     public override bool Return(Block obj) => true;
 
-    internal sealed class Block(BufferBlocks pool) : IMemoryOwner<byte>
+    internal sealed class Block(StreamBufferPool pool) : IMemoryOwner<byte>
     {
         readonly byte[] small = new byte[SmallBytes];
         byte[]? larger;

@@ -1,11 +1,14 @@
+using System.Threading.RateLimiting;
+
 namespace Store.Server;
 
-/// <summary>A page that takes processor time to make. One is made at a time, for all who have asked by then: hundreds
-/// at once would leave nothing to the log, and cost a leader its leadership.</summary>
-sealed class SharedPage(Func<ReadOnlyMemory<byte>> make)
+/// <summary>
+/// Renders an expensive page once for all requests that are waiting for it. Hundreds of concurrent renderings would
+/// starve the Raft loop and cost the leader its leadership.
+/// </summary>
+sealed class CoalescedPage(Func<ReadOnlyMemory<byte>> make)
 {
-    readonly Admission turns = new(new(1, 1, 1, 0), TimeProvider.System);
-    readonly Share askers = new();
+    readonly ConcurrencyLimiter turns = new(new() { PermitLimit = 1, QueueLimit = int.MaxValue });
     ReadOnlyMemory<byte>? last;
 
     /// <summary>How many pages were begun.</summary>
@@ -14,7 +17,7 @@ sealed class SharedPage(Func<ReadOnlyMemory<byte>> make)
     public async Task<ReadOnlyMemory<byte>> GetAsync(CancellationToken cancellationToken)
     {
         var before = Volatile.Read(ref begun);
-        using var turn = await turns.EnterAsync(askers, 1, cancellationToken);
+        using var turn = await turns.AcquireAsync(1, cancellationToken);
         // Begun after this caller had asked: nothing on it is older than the question.
         if (begun > before && last is { } page)
             return page;

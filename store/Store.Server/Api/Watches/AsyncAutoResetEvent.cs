@@ -3,10 +3,9 @@ using System.Threading.Tasks.Sources;
 namespace Store.Server;
 
 /// <summary>
-/// Wakes one waiting task, from any thread, without running it on the caller's thread and without allocating. A Set
-/// while nobody waits is remembered; several are one.
+/// An allocation-free auto-reset event for a single waiter, which never continues on the thread that calls Set.
 /// </summary>
-sealed class WakeSignal : IValueTaskSource
+sealed class AsyncAutoResetEvent : IValueTaskSource
 {
     const int Idle = 0,
         IsSet = 1,

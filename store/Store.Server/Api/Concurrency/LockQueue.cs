@@ -10,21 +10,20 @@ readonly record struct Step<T>(T? Response, Answer? Refusal)
     where T : class;
 
 /// <summary>
-/// Those who want a lock or an office stand in line under one prefix: each puts a key "name/lease" under its lease, and
-/// whoever has the lowest create revision holds it. The keys are ordinary ones: clients that stand in
-/// line by themselves, as Go's concurrency package does, stand in the same one.
+/// The queue behind locks and elections. Each client puts a key "name/lease" under its lease, and the lowest create
+/// revision is the owner. The keys are ordinary keys, so clients of Go's concurrency package share the queue.
 /// </summary>
 /// <remarks>
 /// "a/7f" was created at revision 5, "a/80" at 8, "a/81" at 9. The third waits for the deletion of the second, not of
 /// the first: each release wakes one. The second gives up while the first still holds: the third looks again, finds the
 /// first, and waits for that.
 /// </remarks>
-sealed class WaitingLine(
+sealed class LockQueue(
     KvService kv,
     LeaseService leases,
     WatchFeed feed,
     AccessControl access,
-    Sharing sharing,
+    FlowController flow,
     ReplicaLoop loop
 )
 {
@@ -149,9 +148,9 @@ sealed class WaitingLine(
     }
 
     /// <summary>What happens from the revision on to one key, or to all who stand in a line.</summary>
-    public OwnWatch WatchKey(ByteString key, long start) => new(feed, start, WatchRange.Of(key.Span, []));
+    public InternalWatch WatchKey(ByteString key, long start) => new(feed, start, WatchRange.Of(key.Span, []));
 
-    public OwnWatch WatchLine(ByteString name, long start) =>
+    public InternalWatch WatchLine(ByteString name, long start) =>
         new(feed, start, WatchRange.Of(Prefix(name).Span, EndOf(name).Span));
 
     /// <summary>Waits until one of the two keys is deleted. Returns the rejection if the caller loses access to its
@@ -159,7 +158,12 @@ sealed class WaitingLine(
     async Task<Answer?> DeletedAsync(ByteString predecessor, ByteString own, long start, Caller caller)
     {
         var required = RequiredAccess.Restore(own, ByteString.Empty);
-        using var watch = new OwnWatch(feed, start, WatchRange.Of(predecessor.Span, []), WatchRange.Of(own.Span, []));
+        using var watch = new InternalWatch(
+            feed,
+            start,
+            WatchRange.Of(predecessor.Span, []),
+            WatchRange.Of(own.Span, [])
+        );
         var bearer = await access.AdmitAsync(caller.Http, required);
         if (bearer.Error != StoreError.None)
             return Refuse(bearer.Error);
@@ -202,11 +206,11 @@ sealed class WaitingLine(
     }
 
     /// <summary>For calls that have none. Without a leader nobody works, as of other requests.</summary>
-    ValueTask<Admission.Lease> TakeTurnAsync(Caller caller, CancellationToken cancellationToken)
+    ValueTask<FairLimiter.Permit> TakeTurnAsync(Caller caller, CancellationToken cancellationToken)
     {
         if (!loop.HasLeader || !UnaryMethod.MayWait(caller.Http.Request.Path.Value!))
             return default;
-        var turn = sharing.Requests.EnterAsync(caller.Client.Requests, 1, cancellationToken);
+        var turn = flow.Requests.AcquireAsync(caller.Client, 1, cancellationToken);
         return caller.Request?.TakeTurnAsync(turn) ?? turn;
     }
 

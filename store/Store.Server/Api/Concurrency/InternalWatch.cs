@@ -2,16 +2,16 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>Watchers that this process itself holds, on the same feed as the clients' watches.</summary>
-sealed class OwnWatch : IDisposable
+/// <summary>Watchers that the server itself holds, on the same feed as the clients' watches.</summary>
+sealed class InternalWatch : IDisposable
 {
     readonly WatchFeed feed;
-    readonly WakeSignal wake = new();
+    readonly AsyncAutoResetEvent wake = new();
     readonly WatchStream stream;
     readonly List<WatchAnswer> answers = [];
 
     /// <param name="start">The first revision to hear of.</param>
-    public OwnWatch(WatchFeed feed, long start, params IEnumerable<WatchRange> ranges)
+    public InternalWatch(WatchFeed feed, long start, params IEnumerable<WatchRange> ranges)
     {
         this.feed = feed;
         stream = feed.Open(WatchLimits.Default, wake.Set);
@@ -25,7 +25,7 @@ sealed class OwnWatch : IDisposable
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public async Task<IReadOnlyList<StoredEvent>?> NextAsync(CancellationToken cancellationToken)
     {
-        using var _ = cancellationToken.UnsafeRegister(static state => ((WakeSignal)state!).Set(), wake);
+        using var _ = cancellationToken.UnsafeRegister(static state => ((AsyncAutoResetEvent)state!).Set(), wake);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();

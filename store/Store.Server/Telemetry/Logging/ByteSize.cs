@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace Store.Server;
 
-/// <summary>Bytes as etcd's log has them for people: 57 kB, 2.1 GB.</summary>
-static class SizeText
+/// <summary>Formats byte counts as etcd's log does: 57 kB, 2.1 GB.</summary>
+static class ByteSize
 {
     static readonly string[] Units = ["B", "kB", "MB", "GB", "TB", "PB"];
 

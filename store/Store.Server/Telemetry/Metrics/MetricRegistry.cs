@@ -38,7 +38,7 @@ static class Labels
 /// wrote "name{} 2", on which scripts fail, knew a series only
 /// after its first value, and took a hundred nanoseconds for each value of a histogram.
 /// </summary>
-sealed class MetricTable
+sealed class MetricRegistry
 {
     readonly SortedDictionary<string, Metric> metrics = new(StringComparer.Ordinal);
 

@@ -9,7 +9,7 @@ namespace Store.Server;
 /// </summary>
 /// <remarks>Only a new read adds a version, so the bound is checked then. The oldest read is never aborted: a backup
 /// has to be able to finish, and one copy always fits.</remarks>
-sealed class LongReads(long bytesMax)
+sealed class PinnedViewLimit(long bytesMax)
 {
     /// <summary>Each change replaces its own leaf, and makes the index repack others.</summary>
     const long BytesPerChange = 1 << 10;
@@ -44,7 +44,7 @@ sealed class LongReads(long bytesMax)
             {
                 var aborted = reads[1];
                 reads.RemoveAt(1);
-                AdmissionMetrics.GivenUp.Add();
+                FlowControlMetrics.GivenUp.Add();
                 aborted.Abort();
             }
             return read;
@@ -59,7 +59,7 @@ sealed class LongReads(long bytesMax)
         return Math.Min(older.Bytes, changed + Math.Max(0, older.Bytes - next.Bytes));
     }
 
-    sealed class Read(LongReads all, long changes, long bytes, Action abort) : IDisposable
+    sealed class Read(PinnedViewLimit all, long changes, long bytes, Action abort) : IDisposable
     {
         public long Changes => changes;
 

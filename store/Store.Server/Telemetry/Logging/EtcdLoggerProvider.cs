@@ -14,7 +14,8 @@ namespace Store.Server;
 /// The caller is the logger and the name that the line has in the code (`Log.Ready`): it stays when lines of code move.
 /// The console form has the same parts, tab-separated, and the fields at its end as one JSON object.
 /// </summary>
-sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, TimeProvider time) : ILoggerProvider
+sealed class EtcdLoggerProvider(ImmutableArray<LogOutput> outputs, LogOptions options, TimeProvider time)
+    : ILoggerProvider
 {
     /// <summary>Of a field or an exception. Some hold what a client has sent, which can be megabytes.</summary>
     const int TextMax = 16 << 10;
@@ -35,7 +36,7 @@ sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, Tim
     /// <summary>Opens the configured outputs. Each has its own queue, so logging never blocks the caller, and a blocked
     /// output does not affect the others.</summary>
     /// <exception cref="ConfigurationException">A file cannot be written.</exception>
-    public static LogLines Open(LogOptions options, TimeProvider time)
+    public static EtcdLoggerProvider Open(LogOptions options, TimeProvider time)
     {
         var outputs = options.Outputs.Select(name => LogOutput.Named(name, options.Rotation, time)).ToList();
         return new([.. outputs.Select(Queue)], options, time);
@@ -244,7 +245,7 @@ sealed class LogLines(ImmutableArray<LogOutput> outputs, LogOptions options, Tim
         Write(caller, LogLevel.Warning, message, fields, exception: null);
     }
 
-    sealed class Logger(LogLines lines, string category) : ILogger
+    sealed class Logger(EtcdLoggerProvider lines, string category) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;

@@ -2,11 +2,11 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-public sealed class LongReadsTests
+public sealed class PinnedViewLimitTests
 {
     const long IndexBytes = 8 << 20;
 
-    readonly LongReads reads = new(bytesMax: 10 << 20);
+    readonly PinnedViewLimit reads = new(bytesMax: 10 << 20);
     readonly List<int> aborted = [];
 
     [Fact]

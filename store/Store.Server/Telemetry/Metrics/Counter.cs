@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 
 namespace Store.Server;
 
-/// <summary>A number that any thread may move.</summary>
-public sealed class Tally
+/// <summary>A thread-safe number behind a Prometheus counter or gauge.</summary>
+public sealed class Counter
 {
     long value;
 
@@ -14,18 +14,18 @@ public sealed class Tally
     public void Set(long amount) => Volatile.Write(ref value, amount);
 }
 
-/// <summary>A number for each set of labels, from the first time that it is moved.</summary>
-public sealed class LabelledTally
+/// <summary>One <see cref="Counter"/> per label set, created on first use.</summary>
+public sealed class LabeledCounter
 {
     /// <summary>Whoever reaches an open peer port can name members without end.</summary>
     public const int SetsMost = 4096;
 
-    readonly ConcurrentDictionary<string, Tally> tallies = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, Counter> tallies = new(StringComparer.Ordinal);
 
     /// <summary>Of sets for which there is no room.</summary>
-    readonly Tally others = new();
+    readonly Counter others = new();
 
-    public Tally Of(params IEnumerable<(string Name, string Value)> labels)
+    public Counter Of(params IEnumerable<(string Name, string Value)> labels)
     {
         var set = Labels.Of(labels);
         return tallies.TryGetValue(set, out var tally) ? tally

@@ -6,21 +6,26 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-public sealed class PacedInputTests : IDisposable
+public sealed class BackpressureReaderTests : IDisposable
 {
     const int HeadersFrame = 1,
         DataFrame = 0;
-    static readonly SharingOptions Options = new();
+    static readonly FlowControlOptions Options = new();
 
-    readonly Admission requests = Admission.OfRequests(Options, 64 << 20, TimeProvider.System);
+    readonly FairLimiter requests = new FlowController(
+        Options,
+        MemoryBudget.Default,
+        1 << 20,
+        TimeProvider.System
+    ).Requests;
     readonly Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
-    readonly ConnectedClient client;
-    readonly PacedInput input;
-    readonly RequestCounter seen = new();
+    readonly ClientConnection client;
+    readonly BackpressureReader input;
+    readonly Http2RequestCounter seen = new();
 
-    public PacedInputTests()
+    public BackpressureReaderTests()
     {
-        var clients = new Clients(requests, new(64 << 20), TimeProvider.System);
+        var clients = new ClientRegistry(requests, new(64 << 20), TimeProvider.System);
         client = new(new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) }, clients);
         input = new(pipe.Reader, client, requests);
     }
@@ -30,14 +35,14 @@ public sealed class PacedInputTests : IDisposable
     [Fact]
     public async Task A_thousand_requests_at_once_stay_outside_while_others_ask()
     {
-        Assert.True(requests.TryEnter(new Share(), 1, out _));
-        Assert.True(requests.TryEnter(client.Last.Requests, 1, out _));
+        Assert.True(requests.TryAcquire(new Client("other"), 1, out _));
+        Assert.True(requests.TryAcquire(client.Last, 1, out _));
         await pipe.Writer.WriteAsync(Requests(1000), TestContext.Current.CancellationToken);
         var taken = 0;
         var read = input.ReadAsync(TestContext.Current.CancellationToken);
         for (; read.IsCompletedSuccessfully; read = input.ReadAsync(TestContext.Current.CancellationToken))
             taken += Take(await read);
-        Assert.InRange(taken, Options.RequestsBesideOthers, 5 * Options.RequestsBesideOthers);
+        Assert.InRange(taken, Options.RequestsPerClientContended, 5 * Options.RequestsPerClientContended);
 
         for (var begun = 0; begun < 10; begun++)
             client.Begin();
@@ -48,8 +53,8 @@ public sealed class PacedInputTests : IDisposable
     [Fact]
     public async Task Thousands_of_requests_that_begin_and_never_come_end_their_connection()
     {
-        for (var begun = 0; begun <= PacedInput.ArrivingMax + 1000; begun++)
-            _ = new ConnectedClient.Arrival(client);
+        for (var begun = 0; begun <= BackpressureReader.ArrivingMax + 1000; begun++)
+            _ = new ClientConnection.PartialRequest(client);
         await pipe.Writer.WriteAsync(Requests(10), TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<ConnectionAbortedException>(async () =>
             await input.ReadAsync(TestContext.Current.CancellationToken)
@@ -61,8 +66,8 @@ public sealed class PacedInputTests : IDisposable
     [Fact]
     public async Task What_was_counted_is_handed_on_although_there_is_no_room()
     {
-        Assert.True(requests.TryEnter(new Share(), 1, out _));
-        Assert.True(requests.TryEnter(client.Last.Requests, 1, out _));
+        Assert.True(requests.TryAcquire(new Client("other"), 1, out _));
+        Assert.True(requests.TryAcquire(client.Last, 1, out _));
         await pipe.Writer.WriteAsync(Requests(1000), TestContext.Current.CancellationToken);
         var first = await input.ReadAsync(TestContext.Current.CancellationToken);
         var whole = first.Buffer.Length;
@@ -79,7 +84,7 @@ public sealed class PacedInputTests : IDisposable
     public void Requests_are_counted_however_their_bytes_are_cut(int pieceBytes)
     {
         var bytes = Requests(50);
-        var (counter, counted) = (new RequestCounter(), 0);
+        var (counter, counted) = (new Http2RequestCounter(), 0);
         for (var place = 0; place < bytes.Length; )
         {
             var piece = new ReadOnlySequence<byte>(bytes, place, Math.Min(pieceBytes, bytes.Length - place));

@@ -1,10 +1,10 @@
 namespace Store.Server;
 
 /// <summary>
-/// Tells streams that asked for a leader (metadata "hasleader") when there has been none for three election timeouts,
-/// as etcd does: their clients then turn to another member instead of waiting for a partition to heal.
+/// Signals streams with the "hasleader" metadata after three election timeouts without a leader, as etcd does. Their
+/// clients then fail over to another member.
 /// </summary>
-public sealed class LeaderLoss : IDisposable
+public sealed class LeaderLossMonitor : IDisposable
 {
     const int MissesMax = 3;
 
@@ -13,10 +13,15 @@ public sealed class LeaderLoss : IDisposable
     CancellationTokenSource lost = new();
     int misses;
 
-    public LeaderLoss(Func<bool> hasLeader, TimeSpan electionTimeout, TimeProvider time)
+    public LeaderLossMonitor(Func<bool> hasLeader, TimeSpan electionTimeout, TimeProvider time)
     {
         this.hasLeader = hasLeader;
-        timer = time.CreateTimer(static state => ((LeaderLoss)state!).Look(), this, electionTimeout, electionTimeout);
+        timer = time.CreateTimer(
+            static state => ((LeaderLossMonitor)state!).Look(),
+            this,
+            electionTimeout,
+            electionTimeout
+        );
     }
 
     public bool HasLeader => hasLeader();

@@ -2,10 +2,8 @@ using System.Collections.Concurrent;
 
 namespace Store.Server;
 
-/// <summary>
-/// How values spread over buckets: a histogram of Prometheus. Recording takes two additions, from any thread.
-/// </summary>
-public sealed class Distribution(double[] bounds)
+/// <summary>A thread-safe Prometheus histogram. Recording a value takes two atomic additions.</summary>
+public sealed class Histogram(double[] bounds)
 {
     /// <summary>One more than there are bounds: the last is for all above them.</summary>
     readonly long[] counts = new long[bounds.Length + 1];
@@ -32,7 +30,7 @@ public sealed class Distribution(double[] bounds)
         for (var i = 0; i < counts.Length; i++)
         {
             total += Volatile.Read(ref counts[i]);
-            var bound = i < bounds.Length ? MetricTable.Number(bounds[i]) : "+Inf";
+            var bound = i < bounds.Length ? MetricRegistry.Number(bounds[i]) : "+Inf";
             yield return new($"{prefix}le=\"{bound}\"", total, "_bucket");
         }
         yield return new(labels, Volatile.Read(ref sum), "_sum");
@@ -40,12 +38,12 @@ public sealed class Distribution(double[] bounds)
     }
 }
 
-/// <summary>One for each set of labels, from its first value.</summary>
-public sealed class LabelledDistribution(double[] bounds)
+/// <summary>One <see cref="Histogram"/> per label set, created on first use.</summary>
+public sealed class LabeledHistogram(double[] bounds)
 {
-    readonly ConcurrentDictionary<string, Distribution> distributions = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, Histogram> distributions = new(StringComparer.Ordinal);
 
-    public Distribution Of(params IEnumerable<(string Name, string Value)> labels) =>
+    public Histogram Of(params IEnumerable<(string Name, string Value)> labels) =>
         distributions.GetOrAdd(Labels.Of(labels), _ => new(bounds));
 
     public void Record(double value, KeyValuePair<string, object?> label) =>

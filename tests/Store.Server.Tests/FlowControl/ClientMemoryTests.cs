@@ -15,14 +15,14 @@ public sealed class ClientMemoryTests
         for (var turn = 0; turn < 1_000; turn++)
             _ = greedy[turn % greedy.Count].TryAdd(64 << 10, MemoryUse.Request);
         Assert.InRange(memory.Bytes, 12 * MiB, 15 * MiB);
-        Assert.True(Connect(new("modest")).TryAdd(ConnectionMemory.CallBytes, MemoryUse.Lasting));
+        Assert.True(Connect(new("modest")).TryAdd(ConnectionMemory.CallBytes, MemoryUse.LongLived));
     }
 
     [Fact]
     public void A_client_that_is_full_of_watchers_can_still_send_requests()
     {
         var connection = Connect(new("watcher"));
-        while (connection.TryAdd(64 << 10, MemoryUse.Lasting)) { }
+        while (connection.TryAdd(64 << 10, MemoryUse.LongLived)) { }
         Assert.True(connection.HasRoom(MemoryUse.Request));
     }
 

@@ -1,24 +1,21 @@
 using System.Buffers;
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
+using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Store.Server;
 
 /// <summary>GET /metrics.</summary>
-static class MetricsPage
+static class MetricsEndpoint
 {
     const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-    /// <summary>One page at a time for each connection: HTTP/2 could ask for thousands at once, and read
-    /// none.</summary>
-    static readonly Admission Pages = new(new(1, 1, long.MaxValue, 0), TimeProvider.System);
-
-    static readonly SharedPage Plain = new(Write),
+    static readonly CoalescedPage Plain = new(Write),
         Packed = new(() => Pack(Write()));
 
-    static readonly Tally Served = new();
+    static readonly Counter Served = new();
     static int running;
 
     /// <summary>Before anything is measured: whatever has a name stands on the page from the start.</summary>
@@ -29,7 +26,7 @@ static class MetricsPage
         RuntimeMetrics.Observe(table);
         RuntimeHelpers.RunClassConstructor(typeof(GrpcMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(HealthMetrics).TypeHandle);
-        RuntimeHelpers.RunClassConstructor(typeof(AdmissionMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(FlowControlMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(ClientApiVersion).TypeHandle);
         table.AddGauge("promhttp_metric_handler_requests_in_flight", "Current number of scrapes being served.", () =>
             running
@@ -42,19 +39,16 @@ static class MetricsPage
         );
     }
 
-    /// <summary>Of a connection whose requests may ask for pages.</summary>
+    /// <summary>A connection feature that allows one scrape at a time. An HTTP/2 client could otherwise request
+    /// thousands of pages and read none.</summary>
     public sealed class Reader
     {
-        public Share Pages { get; } = new();
+        public ConcurrencyLimiter Scrapes { get; } = new(new() { PermitLimit = 1, QueueLimit = int.MaxValue });
     }
 
     public static async Task ServeAsync(HttpContext http)
     {
-        using var turn = await Pages.EnterAsync(
-            http.Features.GetRequiredFeature<Reader>().Pages,
-            1,
-            http.RequestAborted
-        );
+        using var turn = await http.Features.GetRequiredFeature<Reader>().Scrapes.AcquireAsync(1, http.RequestAborted);
         Interlocked.Increment(ref running);
         try
         {
