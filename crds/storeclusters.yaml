@@ -1,4 +1,4 @@
-# Generated from operator/Operator.Core/Api: change the classes there, then run `make crds`.
+# Generated from operator/Operator.Api: change the classes there, then run `make crds`.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

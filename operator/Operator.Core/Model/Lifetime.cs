@@ -6,10 +6,6 @@ namespace Operator.Core;
 /// cert-manager's.</summary>
 public static class Lifetime
 {
-    /// <summary>A hundred years or so: more than 292 are none for Go, and dates have no room for them.</summary>
-    public const int HoursMost = 876_000,
-        SecondsMost = 999_999_999;
-
     /// <summary>Of a leaf of this side.</summary>
     public static TimeSpan OfLeaf(StoreClusterSpec spec, TlsSide side) =>
         TimeSpan.FromHours(spec.Issuer(side).SelfSigned?.ValidityHours ?? SelfSignedSpec.DefaultValidityHours);

@@ -5,7 +5,7 @@ namespace Operator.Core;
 public sealed record MemberList(string ClusterId, IReadOnlyList<ListedMember> Members)
 {
     /// <summary>Seven vote, and as many more may be on their way in or out, or be strangers.</summary>
-    public const int MaxMembers = 20;
+    public const int MaxMembers = Limits.MaxMembers;
 
     public static int Quorum(int voters) => voters / 2 + 1;
 

@@ -22,4 +22,7 @@ public static class TlsSides
     /// <summary>Null unless the CA of this side is being rotated.</summary>
     public static RotationStatus? Rotation(this StoreClusterStatus status, TlsSide side) =>
         side == TlsSide.Client ? status.Tls?.ClientRotation : status.Tls?.PeerRotation;
+
+    public static TlsStatus With(this TlsStatus status, TlsSide side, RotationStatus? rotation) =>
+        side == TlsSide.Client ? status with { ClientRotation = rotation } : status with { PeerRotation = rotation };
 }

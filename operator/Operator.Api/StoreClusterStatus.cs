@@ -154,10 +154,10 @@ public sealed record StoreClusterStatus
 
     /// <summary>A tenant may have written thousands of members, and each would cost a pass its time.</summary>
     public StoreClusterStatus Bounded() =>
-        Members is { Count: > MemberList.MaxMembers }
+        Members is { Count: > Limits.MaxMembers }
             ? this with
             {
-                Members = [.. Members.Take(MemberList.MaxMembers)],
+                Members = [.. Members.Take(Limits.MaxMembers)],
             }
             : this;
 

@@ -83,7 +83,7 @@ public sealed record AutoCompactionSpec
 
     [JsonPropertyName("retainSeconds")]
     [Doc("The history of so many seconds is kept, such as 3600.")]
-    [Range(1, Lifetime.SecondsMost)]
+    [Range(1, Limits.MaxSeconds)]
     public int? RetainSeconds { get; init; }
 
     [JsonPropertyName("retainRevisions")]

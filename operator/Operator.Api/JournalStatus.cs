@@ -63,7 +63,7 @@ public sealed record JournalStatus
     public bool? Monitored { get; init; }
 
     /// <summary>The journal with a change; null when nothing is in it any more, so that it does not show.</summary>
-    internal static JournalStatus? Of(JournalStatus? journal, Func<JournalStatus, JournalStatus> change)
+    public static JournalStatus? Of(JournalStatus? journal, Func<JournalStatus, JournalStatus> change)
     {
         var changed = change(journal ?? new JournalStatus());
         return changed == new JournalStatus() ? null : changed;

@@ -22,7 +22,7 @@ public sealed record BackupTargetSpec
     public VolumeTargetSpec? Volume { get; init; }
 
     /// <summary>Drops slashes at both ends, and treats the empty string from a Helm template as absent.</summary>
-    internal static string? Normalize(string? text) => text?.Trim('/') is { Length: > 0 } trimmed ? trimmed : null;
+    public static string? Normalize(string? text) => text?.Trim('/') is { Length: > 0 } trimmed ? trimmed : null;
 }
 
 public sealed record S3TargetSpec

@@ -64,7 +64,7 @@ public sealed class ResourceRulesAttribute : RulesAttribute
 /// <summary>A member refuses to start with a lower memory limit.</summary>
 public sealed class MemberMemoryAttribute : RulesAttribute
 {
-    internal const string Min = "256Mi";
+    public const string Min = "256Mi";
 
     public override IEnumerable<CelRule> Rules =>
         [

@@ -51,7 +51,7 @@ public sealed record TlsSpec
             + " overlap ends earlier if you confirm the rotation, or if the old CA is about to expire."
     )]
     [Default(DefaultCAOverlapSeconds)]
-    [Range(0, Lifetime.SecondsMost)]
+    [Range(0, Limits.MaxSeconds)]
     public int CAOverlapSeconds { get; init; } = DefaultCAOverlapSeconds;
 }
 
@@ -111,7 +111,7 @@ public sealed record IssuerSpec
     public const string Default = """{"selfSigned":{}}""";
 
     /// <summary>A CEL transition rule for the object that contains the issuer.</summary>
-    internal const string SameKind =
+    public const string SameKind =
         "((has(self.issuer) && has(self.issuer.provided)) == (has(oldSelf.issuer) && has(oldSelf.issuer.provided))"
         + " && (has(self.issuer) && has(self.issuer.certManager))"
         + " == (has(oldSelf.issuer) && has(oldSelf.issuer.certManager)))";
@@ -148,7 +148,7 @@ public sealed record CertManagerSpec
     [JsonPropertyName("validityHours")]
     [Doc("Life of a certificate; it is renewed after two thirds of it.")]
     [Default(SelfSignedSpec.DefaultValidityHours)]
-    [Range(1, Lifetime.HoursMost)]
+    [Range(1, Limits.MaxHours)]
     public int ValidityHours { get; init; } = SelfSignedSpec.DefaultValidityHours;
 }
 
@@ -204,12 +204,12 @@ public sealed record SelfSignedSpec
     [JsonPropertyName("validityHours")]
     [Doc("Lifetime of a certificate. It is renewed after two thirds of it, without a restart.")]
     [Default(DefaultValidityHours)]
-    [Range(1, Lifetime.HoursMost)]
+    [Range(1, Limits.MaxHours)]
     public int ValidityHours { get; init; } = DefaultValidityHours;
 
     [JsonPropertyName("caValidityHours")]
     [Doc("Lifetime of the CA. Its rotation starts after two thirds of it, and restarts no member.")]
     [Default(DefaultCAValidityHours)]
-    [Range(1, Lifetime.HoursMost)]
+    [Range(1, Limits.MaxHours)]
     public int CAValidityHours { get; init; } = DefaultCAValidityHours;
 }

@@ -12,7 +12,7 @@ public static class CrdBuilder
     public const string SchemaHashAnnotation = "storecluster.io/schema-hash";
 
     public static string Yaml<T>() =>
-        "# Generated from operator/Operator.Core/Api: change the classes there, then run `make crds`.\n"
+        "# Generated from operator/Operator.Api: change the classes there, then run `make crds`.\n"
         + YamlText.Write(Build(typeof(T)));
 
     public static JsonObject Build(Type entity)

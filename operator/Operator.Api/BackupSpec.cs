@@ -45,12 +45,12 @@ public sealed record BackupSpec
         "From one full backup to the next, whoever had it taken; 21600 (6 hours) when absent. With a"
             + " StoreBackupSchedule for each night, 90000 leaves full backups to that."
     )]
-    [Range(1, Lifetime.SecondsMost)]
+    [Range(1, Limits.MaxSeconds)]
     public int? FullIntervalSeconds { get; init; }
 
     [JsonPropertyName("deltaIntervalSeconds")]
     [Doc("How far backups may lag behind the writes between full ones; 2 when absent.")]
-    [Range(1, Lifetime.SecondsMost)]
+    [Range(1, Limits.MaxSeconds)]
     public int? DeltaIntervalSeconds { get; init; }
 
     [JsonPropertyName("recoveryPointSeconds")]
@@ -60,7 +60,7 @@ public sealed record BackupSpec
             + " (storeoperator_backup_last_recoverable_timestamp_seconds)."
     )]
     [Default(DefaultRecoveryPointSeconds)]
-    [Range(60, Lifetime.SecondsMost)]
+    [Range(60, Limits.MaxSeconds)]
     public int RecoveryPointSeconds { get; init; } = DefaultRecoveryPointSeconds;
 
     [JsonPropertyName("retention")]
@@ -143,7 +143,7 @@ public sealed record BackupDrillSpec
 
     [JsonPropertyName("intervalSeconds")]
     [Doc("How often; 604800 (a week) when absent.")]
-    [Range(1, Lifetime.SecondsMost)]
+    [Range(1, Limits.MaxSeconds)]
     public int? IntervalSeconds { get; init; }
 }
 

@@ -164,12 +164,12 @@ public sealed record InheritedMetadataSpec
 {
     [JsonPropertyName("labels")]
     [Doc("Labels, such as team: payments. Those of the operator's own cannot be overridden.")]
-    [Cel(PodTemplateRules.UserKeys, PodTemplateRules.UserKeysMessage)]
+    [Cel(LabelText.UserKeys, LabelText.UserKeysMessage)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
     [JsonPropertyName("annotations")]
     [Doc("Annotations, such as example.com/owner: payments.")]
-    [Cel(PodTemplateRules.UserKeys, PodTemplateRules.UserKeysMessage)]
+    [Cel(LabelText.UserKeys, LabelText.UserKeysMessage)]
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
 }
 

@@ -151,6 +151,6 @@ public sealed record BackupSource
     [Doc("The Secret, in the same namespace, with the key that they are encrypted with; absent when they are not.")]
     public BackupKeyReference? EncryptionKeySecret { get; init; }
 
-    internal static BackupSource Of(BackupSpec backup) =>
+    public static BackupSource Of(BackupSpec backup) =>
         new() { Target = backup.Target, EncryptionKeySecret = backup.EncryptionKeySecret };
 }

@@ -6,14 +6,6 @@ namespace Operator.Core;
 /// the pod is created; <see cref="PodDryRun"/> asks it before a member is stopped.</summary>
 static class PodTemplateRules
 {
-    /// <summary>For labels and annotations: excludes the keys by which the operator finds its objects.</summary>
-    public const string UserKeys =
-        "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name',"
-        + " 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))";
-
-    public const string UserKeysMessage =
-        "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key";
-
     /// <summary>Volumes that hold data or credentials. Scratch volumes may be replaced.</summary>
     internal const string ReservedVolumes =
         "^(data|switch-over|etcd-credentials|tls-(client|peer)"

@@ -19,9 +19,6 @@ public sealed record TlsStatus
     [JsonPropertyName("peerCARotation")]
     [Doc("The rotation of the peer CA, while one is in progress.")]
     public RotationStatus? PeerRotation { get; init; }
-
-    public TlsStatus With(TlsSide side, RotationStatus? rotation) =>
-        side == TlsSide.Client ? this with { ClientRotation = rotation } : this with { PeerRotation = rotation };
 }
 
 /// <summary>See <see cref="CARotation"/>.</summary>

@@ -2,7 +2,7 @@ namespace Operator.Core;
 
 /// <summary>The syntax of labels and annotations. Without these rules a typo would be accepted in the StoreCluster and
 /// rejected later, in each child object.</summary>
-static class LabelText
+public static class LabelText
 {
     public const string Value = "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$";
 
@@ -12,6 +12,14 @@ static class LabelText
     public const string ValueLike = "payments";
 
     public const int ValueMost = 63;
+
+    /// <summary>For labels and annotations: excludes the keys by which the operator finds its objects.</summary>
+    public const string UserKeys =
+        "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name',"
+        + " 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))";
+
+    public const string UserKeysMessage =
+        "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key";
 
     const string DnsLabel = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
 

@@ -25,11 +25,11 @@ public sealed record PodMetadataSpec
 {
     [JsonPropertyName("labels")]
     [Doc("Additional labels of the pods, such as team: payments. The operator's own labels cannot be set.")]
-    [Cel(PodTemplateRules.UserKeys, PodTemplateRules.UserKeysMessage)]
+    [Cel(LabelText.UserKeys, LabelText.UserKeysMessage)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
     [JsonPropertyName("annotations")]
     [Doc("Additional annotations of the pods, such as example.com/owner: payments.")]
-    [Cel(PodTemplateRules.UserKeys, PodTemplateRules.UserKeysMessage)]
+    [Cel(LabelText.UserKeys, LabelText.UserKeysMessage)]
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
 }
