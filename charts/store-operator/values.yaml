@@ -34,7 +34,7 @@ leaderElection:
 # StoreClusters worked on at once.
 workers: 4
 # StoreClusters that take up a new defaults.storeImage, or pods of a new operator, at a time.
-clustersUpdated: 3
+maxConcurrentRollouts: 3
 # Trace, Debug, Information, Warning or Error.
 logLevel: Information
 
@@ -140,7 +140,7 @@ extraEnv: []
 
 metrics:
   # Ask who reads the operator's metrics, as they name all StoreClusters: a bearer token that may get /metrics.
-  needToken: false
+  auth: false
   service:
     enabled: true
     port: 8080

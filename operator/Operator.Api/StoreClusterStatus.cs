@@ -154,12 +154,7 @@ public sealed record StoreClusterStatus
 
     /// <summary>A tenant may have written thousands of members, and each would cost a pass its time.</summary>
     public StoreClusterStatus Bounded() =>
-        Members is { Count: > Limits.MaxMembers }
-            ? this with
-            {
-                Members = [.. Members.Take(Limits.MaxMembers)],
-            }
-            : this;
+        Members is { Count: > Limits.MaxMembers } ? this with { Members = [.. Members.Take(Limits.MaxMembers)] } : this;
 
     /// <inheritdoc cref="JournalStatus.ClusterToken"/>
     [JsonIgnore]

@@ -54,9 +54,9 @@ spec:
             - --leader-elect={{ dig "leaderElection" "enabled" true .Values.AsMap }}
             - --lease-name={{ include "store-operator.fullname" . }}
             - --workers={{ .Values.workers }}
-            - --clusters-updated={{ .Values.clustersUpdated }}
+            - --max-concurrent-rollouts={{ .Values.maxConcurrentRollouts }}
             - --log-level={{ .Values.logLevel }}
-            - --metrics-need-token={{ dig "metrics" "needToken" false .Values.AsMap }}
+            - --metrics-auth={{ dig "metrics" "auth" false .Values.AsMap }}
             - --network-policies={{ dig "networkPolicies" "enabled" true .Values.AsMap }}
             {{- with (.Values.networkPolicies).monitoringNamespaces }}
             - --monitoring-namespaces={{ join "," . }}

@@ -160,7 +160,7 @@ subjects:
     name: {{ $account }}
     namespace: {{ .Release.Namespace }}
 {{- end }}
-{{- if (.Values.metrics).needToken }}
+{{- if (.Values.metrics).auth }}
 ---
 # To ask whose a token is that wants to read the metrics, and whether he may.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -16,7 +16,7 @@ spec:
       interval: {{ .Values.metrics.serviceMonitor.interval }}
       # namespace is the StoreCluster's in the operator's own metrics; it must not be overwritten by that of the operator's pod.
       honorLabels: true
-      {{- if .Values.metrics.needToken }}
+      {{- if .Values.metrics.auth }}
       bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
       {{- end }}
 {{- end }}

@@ -67,7 +67,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         string? labels,
         string? fields,
         CancellationToken cancellation,
-        NamespaceRoom? room = null
+        CacheQuota? room = null
     )
         where T : class
     {

@@ -13,12 +13,12 @@ namespace Operator.Controller;
 /// <param name="Why">Which field is wrong, and what is right.</param>
 sealed record Unreadable(string Kind, ObjectKey Key, string? Version, ObjectKey? Cluster, string Why)
 {
-    /// <summary>Nothing is wrong with it: see <see cref="NamespaceRoom"/>.</summary>
+    /// <summary>Nothing is wrong with it: see <see cref="CacheQuota"/>.</summary>
     public bool LacksRoom { get; init; }
 }
 
 /// <summary>Either an object or what is wrong with it. Neither where it is passed over: see
-/// <see cref="NamespaceRoom"/>.</summary>
+/// <see cref="CacheQuota"/>.</summary>
 readonly record struct Reading<T>(T? Object, Unreadable? Flaw)
     where T : class;
 
@@ -137,7 +137,7 @@ static class ObjectReader
             // Converters throw what they like: the fields are looked at one by one below.
         }
 
-        why = Bounded(ObjectFlaw.Find(typeof(T), item, "", GuardedJson.Options));
+        why = Bounded(DecodeError.Find(typeof(T), item, "", GuardedJson.Options));
         return null;
     }
 

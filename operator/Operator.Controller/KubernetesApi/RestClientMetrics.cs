@@ -16,7 +16,7 @@ sealed class RestClientMetrics : DelegatingHandler
         try
         {
             var response = await base.SendAsync(request, cancellationToken);
-            Telemetry.Requested(
+            OperatorMetrics.Requested(
                 ((int)response.StatusCode).ToString(),
                 request.Method.Method,
                 host,
@@ -26,7 +26,7 @@ sealed class RestClientMetrics : DelegatingHandler
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
         {
-            Telemetry.Requested("<error>", request.Method.Method, host, Stopwatch.GetElapsedTime(started));
+            OperatorMetrics.Requested("<error>", request.Method.Method, host, Stopwatch.GetElapsedTime(started));
             throw;
         }
     }

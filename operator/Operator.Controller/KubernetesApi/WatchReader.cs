@@ -31,7 +31,7 @@ static class WatchReader
         Stream stream,
         TimeSpan idle,
         TimeProvider time,
-        NamespaceRoom? room,
+        CacheQuota? room,
         [EnumeratorCancellation] CancellationToken cancellation
     )
         where T : class, IKubernetesObject<V1ObjectMeta>
@@ -98,7 +98,7 @@ static class WatchReader
 
     /// <summary>An object that cannot be read comes with what is wrong with it, and its resource version is not
     /// lost.</summary>
-    static WatchEvent<T> Parse<T>(ReadOnlySequence<byte> line, NamespaceRoom? room)
+    static WatchEvent<T> Parse<T>(ReadOnlySequence<byte> line, CacheQuota? room)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         using var document = JsonDocument.Parse(line, ObjectReader.Documents);

@@ -72,12 +72,12 @@ public sealed class ReferenceTests
     {
         using var meter = new Meter(nameof(ReferenceTests));
         new ClusterMetrics(new(_ => null), new(_ => null)).Export(meter);
-        Telemetry.Leading("store-operator", false);
+        OperatorMetrics.Leading("store-operator", false);
         var metrics = new List<Instrument>();
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument.Meter == meter || instrument.Meter.Name == Telemetry.Meter)
+            if (instrument.Meter == meter || instrument.Meter.Name == OperatorMetrics.Meter)
                 metrics.Add(instrument);
         };
         listener.Start();

@@ -246,7 +246,7 @@ public sealed class ChartTests
             await RenderAsync(
                 "--set",
                 "limits.peerIssuers={ClusterIssuer/peers},limits.dnsSuffixes={example.com},"
-                    + "metrics.needToken=true,networkPolicies.monitoringNamespaces={monitoring}"
+                    + "metrics.auth=true,networkPolicies.monitoringNamespaces={monitoring}"
             )
         )
             .OfType<V1Deployment>()
@@ -259,7 +259,7 @@ public sealed class ChartTests
         Assert.Equal(["ClusterIssuer/peers"], options!.Platform.PeerIssuers);
         Assert.Equal(["example.com"], options.Platform.DnsSuffixes);
         Assert.Equal(["monitoring"], options.MonitoringNamespaces);
-        Assert.True(options.MetricsNeedToken);
+        Assert.True(options.MetricsAuth);
     }
 
     [Fact]

@@ -214,7 +214,7 @@ public sealed class HostileAgentTests
 
     /// <summary>The operator's own way to pods, to where the test listens.</summary>
     static MemberDialer DialTo(Uri server) =>
-        (endpoint, shown) => new Elsewhere(server) { InnerHandler = MemberDialing.Open(endpoint, shown) };
+        (endpoint, shown) => new Elsewhere(server) { InnerHandler = MemberConnection.Open(endpoint, shown) };
 
     static Uri AddressOf(WebApplication server) => new(server.Urls.Single());
 

@@ -36,7 +36,7 @@ public sealed class LargeListTests
             HttpStatusCode.OK,
             List([Item("orders-client-tls", "a"), Item("novel", "a")])
         );
-        var view = await new CertificateSecrets(server.Api).AddToAsync(
+        var view = await new CertificateObserver(server.Api).AddToAsync(
             new World().Spec(spec => spec with { Tls = new TlsSpec { Client = new ClientTlsSpec() } }).View(),
             TestContext.Current.CancellationToken
         );

@@ -45,7 +45,7 @@ public sealed class SilentMemberTests
 
         for (var number = 0; number < 20; number++)
             Add("shop", $"silent{number}");
-        var running = new EntityLoop<StoreCluster>(queue, store, TimeProvider.System, NullLogger.Instance).RunAsync(
+        var running = new ReconcileLoop<StoreCluster>(queue, store, TimeProvider.System, NullLogger.Instance).RunAsync(
             controller,
             workers: 2,
             stop.Token
@@ -60,7 +60,7 @@ public sealed class SilentMemberTests
     public async Task A_tenant_with_silent_members_in_many_namespaces_leaves_others_room_for_a_slow_pass()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        var slow = new SlowPasses(TimeProvider.System);
+        var slow = new SlowReconciles(TimeProvider.System);
         Task<bool> RunAsync(string space, string name) =>
             slow.RunAsync(
                 new ObjectKey(space, name),
@@ -78,7 +78,7 @@ public sealed class SilentMemberTests
         await slow.AllAsync();
     }
 
-    sealed class Waiting : IEntityController<StoreCluster>
+    sealed class Waiting : IReconciler<StoreCluster>
     {
         public volatile bool Done;
 

@@ -325,7 +325,7 @@ public sealed class UnreadableObjectTests
             _ => { },
             new FakeTimeProvider(),
             NullLogger.Instance,
-            new NamespaceRoom(1L << 30)
+            new CacheQuota(1L << 30)
         ).RunAsync(stop.Token);
         await Eventually.True(done);
         await stop.CancelAsync();

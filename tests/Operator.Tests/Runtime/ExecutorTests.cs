@@ -79,7 +79,7 @@ public sealed class ExecutorTests
     {
         var api = new KubeApi(new HttpClient(new SimulatedApi(table, new WriteLog())), new Uri("http://server/"), null);
         using var queues = new WorkQueues(time);
-        using var members = new MemberClient(time, MemberDialing.Open);
+        using var members = new MemberClient(time, MemberConnection.Open);
         using var fence = Fence.Open(time, TestContext.Current.CancellationToken);
         var (users, tokens) = (new UserClient(members), new LoginTokens(time));
         var executor = new Executor(

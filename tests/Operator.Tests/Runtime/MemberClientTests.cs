@@ -10,7 +10,7 @@ public sealed class MemberClientTests
     [Fact]
     public void Certificate_and_key_are_kept_until_the_cluster_is_forgotten()
     {
-        using var members = new MemberClient(new FakeTimeProvider(), MemberDialing.Open);
+        using var members = new MemberClient(new FakeTimeProvider(), MemberConnection.Open);
         var view = new TlsWorld(1).View();
         view.Pods[0].Status.PodIP = "10.0.0.1";
         MemberTrust Trust() => members.EndpointOf(view, new MemberName("orders", 1))!.Tls!;

@@ -27,14 +27,14 @@ public sealed class MetricsTests : IDisposable
     {
         listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (instrument.Meter.Name != Telemetry.Meter && instrument.Meter != meter)
+            if (instrument.Meter.Name != OperatorMetrics.Meter && instrument.Meter != meter)
                 return;
             names[instrument.Name] = 0;
             listener.EnableMeasurementEvents(instrument);
         };
         listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Add(instrument, value, tags));
         listener.SetMeasurementEventCallback<double>((instrument, value, tags, _) => Add(instrument, value, tags));
-        Telemetry.Leading("metrics", leading: true);
+        OperatorMetrics.Leading("metrics", leading: true);
         listener.Start();
     }
 
@@ -245,7 +245,7 @@ public sealed class MetricsTests : IDisposable
     {
         string[] types = ["Ready", "Available", "Stalled", "Degraded", "Reconciling"];
         var time = new FakeTimeProvider();
-        using var page = new ClusterPage(meter.Name, time);
+        using var page = new ClusterMetricsExporter(meter.Name, time);
         new ClusterMetrics(clusters, schedules).Export(meter);
         const int most = 500;
         for (var round = 0; round < 12; round++)

@@ -151,7 +151,7 @@ public sealed class ReflectorTests
                 );
             })
             .Then(HttpStatusCode.OK, List(20, Large("b", 2), Large("c", 3), other));
-        await RunUntil(server, () => store.Get(new ObjectKey("shop", "c")) is not null, new NamespaceRoom(100 << 10));
+        await RunUntil(server, () => store.Get(new ObjectKey("shop", "c")) is not null, new CacheQuota(100 << 10));
         Assert.Equal("abd", kept);
         Assert.Equal((3, false), (store.Count, store.LacksRoom));
     }
@@ -170,7 +170,7 @@ public sealed class ReflectorTests
         });
     }
 
-    async Task RunUntil(ScriptedServer server, Func<bool> done, NamespaceRoom? room = null)
+    async Task RunUntil(ScriptedServer server, Func<bool> done, CacheQuota? room = null)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         reflector = new Reflector<V1Pod>(

@@ -168,7 +168,7 @@ public sealed class MissingSecretTests
     public async Task Nothing_is_said_of_Secrets_that_the_operator_may_not_read()
     {
         var server = new ScriptedServer().Then(HttpStatusCode.Forbidden, "{}");
-        var view = await new NamedSecretReader(server.Api).AddToAsync(
+        var view = await new ReferencedSecretObserver(server.Api).AddToAsync(
             new World().Spec(_ => WithSecrets()).View(),
             TestContext.Current.CancellationToken
         );

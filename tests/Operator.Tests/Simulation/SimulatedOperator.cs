@@ -39,8 +39,8 @@ sealed class SimulatedOperator : IDisposable
     readonly MemberClient members;
     readonly Fence fence;
     readonly EventRecorder events;
-    readonly LedController<StoreCluster> controller;
-    readonly StatusNotice notice;
+    readonly NamespaceLeaderFilter<StoreCluster> controller;
+    readonly FailureStatusWriter notice;
     readonly StoreBackupController backups;
     readonly StoreBackupScheduleController schedules;
     readonly StoreRestoreController restores;
@@ -94,10 +94,10 @@ sealed class SimulatedOperator : IDisposable
         members = new MemberClient(time, Dial, deadlines: false);
         fence = Fence.Open(time, CancellationToken.None);
         events = new EventRecorder(api, "simulated", time, log);
-        notice = new StatusNotice(api, fence, time);
+        notice = new FailureStatusWriter(api, fence, time);
         var (users, tokens) = (new UserClient(members), new LoginTokens(time));
         var (authentication, agents) = (new AuthObserver(api, users, tokens), new AgentClient(Dial));
-        var fulls = new FullBackups(api, members, agents, authentication, fence, time);
+        var fulls = new FullBackupRequester(api, members, agents, authentication, fence, time);
         backups = new StoreBackupController(api, caches, agents, fulls, fence, time);
         schedules = new StoreBackupScheduleController(api, caches, fence, events, time);
         restores = new StoreRestoreController(
@@ -138,11 +138,11 @@ sealed class SimulatedOperator : IDisposable
             tokens,
             events,
             Metrics,
-            new RolloutTurns(clustersMost: 1, time),
+            new RolloutLimiter(clustersMost: 1, time),
             leadership.Own,
             log
         );
-        controller = new LedController<StoreCluster>(inner, leadership, events);
+        controller = new NamespaceLeaderFilter<StoreCluster>(inner, leadership, events);
         Watch("storeclusters", caches.Clusters);
         Watch("statefulsets", caches.StatefulSets);
         Watch("pods", caches.Pods);
@@ -201,10 +201,10 @@ sealed class SimulatedOperator : IDisposable
         sending.GetAwaiter().GetResult();
     }
 
-    /// <summary>As <see cref="EntityLoop{T}"/> does.</summary>
+    /// <summary>As <see cref="ReconcileLoop{T}"/> does.</summary>
     void WorkOn<T>(
         ObjectCache<T> store,
-        IEntityController<T> controller,
+        IReconciler<T> controller,
         Dictionary<ObjectKey, DateTimeOffset> due,
         DateTimeOffset now
     )
@@ -247,7 +247,7 @@ sealed class SimulatedOperator : IDisposable
         }
     }
 
-    static Result Reconcile<T>(IEntityController<T> controller, T item)
+    static Result Reconcile<T>(IReconciler<T> controller, T item)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         try

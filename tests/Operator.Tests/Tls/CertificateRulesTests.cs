@@ -72,7 +72,7 @@ public sealed class CertificateRulesTests
         {
             var issue = Assert.IsType<Step.IssueCertificate>(world.Plan().Step);
             Assert.Equal(name, issue.Wanted.Secret);
-            world.Secret(Controller.CertificateSecretMaker.Leaf(world.View(), issue));
+            world.Secret(Controller.CertificateSecretBuilder.Leaf(world.View(), issue));
         }
 
         Assert.Equal(new Step.CreateCA(TlsSide.Peer, Beside: null, Version: null), world.Plan().Step);

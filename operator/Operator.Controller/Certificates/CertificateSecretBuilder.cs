@@ -1,0 +1,35 @@
+using k8s.Models;
+using Operator.Core;
+
+namespace Operator.Controller;
+
+/// <summary>Turns the planner's wishes for certificates into Secrets.</summary>
+static class CertificateSecretBuilder
+{
+    /// <summary>A new authority, alone or beside the one that it is to replace.</summary>
+    public static V1Secret Authority(ClusterView view, Step.CreateCA mint)
+    {
+        var name = $"{view.Namespace}/{view.Name} {mint.Side.Word()} CA";
+        var made = CertificateSigner.Authority(name, Lifetime.OfAuthority(view.Spec, mint.Side), view.ObservedAt);
+        var authority = mint.Beside is { } beside
+            ? beside with
+            {
+                Next = made,
+            }
+            : new CertificateAuthority(made, Next: null, Previous: null);
+        return authority.Secret(view.Cluster, mint.Side, mint.Version);
+    }
+
+    public static V1Secret Leaf(ClusterView view, Step.IssueCertificate issue)
+    {
+        var wanted = issue.Wanted;
+        var (pem, key) = CertificateSigner.Leaf(
+            issue.Signer,
+            wanted.CommonName,
+            wanted.Names,
+            Lifetime.OfLeaf(view.Spec, wanted.Side),
+            view.ObservedAt
+        );
+        return CertificateSecret.OfLeaf(view.Cluster, wanted.Secret, pem, key, issue.Bundle, view.ObservedAt);
+    }
+}

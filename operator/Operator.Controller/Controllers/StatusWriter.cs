@@ -1,0 +1,86 @@
+using k8s;
+using k8s.Models;
+using Operator.Core;
+
+namespace Operator.Controller;
+
+/// <summary>Writes a status when it says something new, compared-and-swapped on the version that it was judged
+/// from.</summary>
+sealed class StatusWriter(
+    KubeApi api,
+    ObjectCache<StoreCluster> clusters,
+    Fence fence,
+    EventRecorder events,
+    ILogger log
+)
+{
+    /// <returns>Null, or how the pass ends when it could not be written.</returns>
+    public async Task<Result?> WriteAsync(
+        StoreCluster cluster,
+        StoreClusterStatus status,
+        CancellationToken cancellation
+    )
+    {
+        if (KubernetesJson.Serialize(status) == KubernetesJson.Serialize(cluster.Status ?? new StoreClusterStatus()))
+            return null;
+        if (
+            await EntityStatus.WriteAsync(api, clusters, fence, cluster with { Status = status }, cancellation) is
+            { } unwritten
+        )
+            return unwritten;
+        Tell(cluster, status);
+        return null;
+    }
+
+    /// <summary>Records events for the changes that users look for in <c>kubectl describe</c>.</summary>
+    void Tell(StoreCluster cluster, StoreClusterStatus status)
+    {
+        if (Changed(cluster, status, ConditionTypes.Ready) is { } ready)
+        {
+            Log.ReadyChanged(log, ObjectCache<StoreCluster>.KeyOf(cluster), ready.Status, ready.Reason, ready.Message);
+            // A pod's fault often passes on retry, so it is a warning only once it stalls the cluster.
+            var reason = Reasons.Of(ready);
+            if (reason.Class != ReasonClass.NeedsAction || status.Members?.Any(one => one.Reason == reason) != true)
+                Tell(cluster, ready);
+            if (reason == Reason.ClusterIdConflict)
+                OperatorMetrics.InvariantViolated(OperatorMetrics.OneIdentity);
+        }
+
+        if (Changed(cluster, status, ConditionTypes.Stalled) is { } stalled)
+            events.Warning(cluster, stalled.Reason, stalled.Message);
+        var known = cluster.Status?.Blocked ?? [];
+        foreach (var blocked in status.Blocked?.ExceptBy(known.Select(one => one.Reason), one => one.Reason) ?? [])
+        {
+            if (blocked.Reason.Class == ReasonClass.NeedsAction)
+                events.Record(cluster, blocked.Reason, blocked.Message!);
+        }
+
+        foreach (var removed in status.RemovedMembers?.Except(cluster.Status?.RemovedMembers ?? []).Reverse() ?? [])
+            events.Normal(
+                cluster,
+                "MemberRemoved",
+                $"{removed.Name} was removed ({removed.Reason}): {removed.Message}"
+            );
+        if (Changed(cluster, status, ConditionTypes.CertificatesReady) is { } tls && Reasons.Of(tls).IsFault)
+            Tell(cluster, tls);
+        if (Changed(cluster, status, ConditionTypes.BackupReady) is { Status: not "Unknown" } backups)
+            Tell(cluster, backups);
+        if (Changed(cluster, status, ConditionTypes.AuthReady) is { Status: not "Unknown" } auth)
+            Tell(cluster, auth);
+        if (cluster.Status?.Auth is not null && status.Auth is null)
+            events.Record(cluster, Reason.AuthDisabled, "authentication is off");
+    }
+
+    void Tell(StoreCluster cluster, V1Condition condition) =>
+        events.Record(cluster, Reasons.Of(condition), condition.Message);
+
+    /// <summary>Null when it says what it said before.</summary>
+    static V1Condition? Changed(StoreCluster cluster, StoreClusterStatus status, string type)
+    {
+        var before = Before(cluster, type);
+        var now = Conditions.Find(status.Conditions, type);
+        return now is null || (before?.Status == now.Status && before.Reason == now.Reason) ? null : now;
+    }
+
+    static V1Condition? Before(StoreCluster cluster, string type) => Conditions.Find(cluster.Status?.Conditions, type);
+}

@@ -1,0 +1,118 @@
+using System.Collections.Concurrent;
+using k8s;
+using Operator.Core;
+
+namespace Operator.Controller;
+
+/// <summary>One pass over a StoreBackupSchedule: decide, make a StoreBackup, write status, delete an old one.</summary>
+sealed class StoreBackupScheduleController(
+    KubeApi api,
+    Caches caches,
+    Fence fence,
+    EventRecorder events,
+    TimeProvider time
+) : IReconciler<StoreBackupSchedule>
+{
+    static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>What could not be deleted, by schedule.</summary>
+    readonly ConcurrentDictionary<ObjectKey, string> undeleted = new();
+
+    public async Task<Result> ReconcileAsync(StoreBackupSchedule entity, CancellationToken cancellation)
+    {
+        if (entity.Metadata.DeletionTimestamp is not null)
+            return Result.Done;
+        var (key, mine, now) = (
+            ObjectCache<StoreBackupSchedule>.KeyOf(entity),
+            caches.Backups.All.Where(backup => Owns(entity, backup)).ToList(),
+            Now()
+        );
+        var run = ScheduleRun.Decide(
+            entity,
+            caches.Clusters.Get(new ObjectKey(key.Namespace, entity.Spec.Cluster)),
+            CronTimes.ZoneOf(entity.Spec.TimeZone),
+            mine,
+            now,
+            undeleted.GetValueOrDefault(key)
+        );
+        var refused = run.Create is { } wanted ? await CreateAsync(entity, wanted, cancellation) : null;
+        var status = refused is null ? run.Status : ScheduleRun.Refused(entity, run.Create!, refused, now);
+        if (
+            KubernetesJson.Serialize(status)
+            != KubernetesJson.Serialize(entity.Status ?? new StoreBackupScheduleStatus())
+        )
+        {
+            if (
+                await EntityStatus.WriteAsync(
+                    api,
+                    caches.Schedules,
+                    fence,
+                    entity with
+                    {
+                        Status = status,
+                    },
+                    cancellation
+                ) is
+                { } unwritten
+            )
+                return unwritten;
+            foreach (var news in ScheduleEvent.Of(entity, status, mine))
+                Tell(entity, news);
+        }
+
+        if (refused is not null)
+            return Result.Fail(refused);
+        if (run.Delete is { } old && await DeleteAsync(old, cancellation) is { } unable)
+            return Result.Fail(undeleted[key] = unable) with { Again = status.NextScheduleTime - now };
+        undeleted.TryRemove(key, out _);
+        return run.Again is { } again ? Result.After(again > Soon ? again : Soon) : Result.Done;
+    }
+
+    public void Forget(ObjectKey key) => undeleted.TryRemove(key, out _);
+
+    /// <summary>One that exists is what was wanted: its name has the time in it. But somebody else may have made it,
+    /// weeks ago.</summary>
+    async Task<string?> CreateAsync(StoreBackupSchedule schedule, StoreBackup wanted, CancellationToken cancellation)
+    {
+        fence.Require();
+        var answer = await api.CreateAsync(wanted, cancellation);
+        if (answer.Error is { Conflict: true })
+            answer = await api.GetAsync<StoreBackup>(ObjectCache<StoreBackup>.KeyOf(wanted), cancellation);
+        if (answer.Value is not { } there)
+            return answer.Error!.ToString();
+        if (!Owns(schedule, there))
+            return "it exists, and this schedule did not make it; delete it";
+        caches.Backups.Upsert(there);
+        return null;
+    }
+
+    async Task<string?> DeleteAsync(StoreBackup old, CancellationToken cancellation)
+    {
+        fence.Require();
+        var error = await api.DeleteAsync<StoreBackup>(
+            ObjectCache<StoreBackup>.KeyOf(old),
+            old.Metadata.Uid,
+            cancellation
+        );
+        if (error is { IsOutdated: false })
+            return $"StoreBackup {old.Metadata.Name} could not be deleted: {error}";
+        caches.Backups.Remove(old);
+        return null;
+    }
+
+    void Tell(StoreBackupSchedule schedule, ScheduleEvent news)
+    {
+        events.Record(schedule, news.Reason, news.Note);
+    }
+
+    static bool Owns(StoreBackupSchedule schedule, StoreBackup backup) =>
+        backup.Metadata.NamespaceProperty == schedule.Metadata.NamespaceProperty
+        && backup.Metadata.OwnerReferences?.Any(owner => owner.Uid == schedule.Metadata.Uid) == true;
+
+    /// <summary>As Kubernetes writes times: to the second.</summary>
+    DateTime Now()
+    {
+        var now = time.GetUtcNow().UtcDateTime;
+        return now.AddTicks(-(now.Ticks % TimeSpan.TicksPerSecond));
+    }
+}

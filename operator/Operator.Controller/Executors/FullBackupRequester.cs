@@ -1,0 +1,48 @@
+using k8s.Models;
+using Operator.Core;
+
+namespace Operator.Controller;
+
+/// <summary>
+/// Requests a full backup from an agent over mTLS. With authentication, the request also proves the agent's password.
+/// </summary>
+sealed class FullBackupRequester(
+    KubeApi api,
+    MemberClient members,
+    AgentClient agents,
+    AuthObserver authentication,
+    Fence fence,
+    TimeProvider time
+)
+{
+    /// <returns>Null, or what the agent has against it, or the API server.</returns>
+    public async Task<string?> AskAsync(
+        StoreCluster cluster,
+        MemberName member,
+        StoreBackupStatus status,
+        IReadOnlyList<V1Pod> pods,
+        CancellationToken cancellation
+    )
+    {
+        fence.Require();
+        // Certificates are read for each request: there are few.
+        var view = await new CertificateObserver(api).AddToAsync(
+            new ClusterView
+            {
+                Cluster = cluster,
+                ObservedAt = time.GetUtcNow().UtcDateTime,
+                DefaultImage = "",
+                Pods = pods,
+            },
+            cancellation
+        );
+        if (view.SecretsRefused is { } unread)
+            return $"the Secrets of the cluster's certificates cannot be read: {unread}";
+        if (members.AgentOf(view, member) is not { } address)
+            return null;
+        var login = (await authentication.ReadSecretsAsync(view, cancellation))?.Agents;
+        if (login?.Unread is { } refused)
+            return $"the Secret of the agent's login cannot be read: {refused}";
+        return await agents.AskForFullAsync(address, member, status.After ?? "", login?.Password, cancellation);
+    }
+}

@@ -1,0 +1,168 @@
+using System.Collections.Concurrent;
+using System.Net;
+using k8s;
+using k8s.Models;
+using Operator.Core;
+
+namespace Operator.Controller;
+
+/// <summary>Reads the Secrets of a cluster's certificates, and cert-manager's Certificates where it signs.</summary>
+/// <remarks>They are listed rather than watched, because a restricted installation can read Secrets only in some
+/// namespaces. An unchanged Secret stays the same object, so that its certificates are parsed once.</remarks>
+sealed class CertificateObserver(KubeApi api)
+{
+    /// <summary>How long an idle cluster goes without a list. The API server reads all Secrets of the namespace for
+    /// each, which is too expensive for every reconcile of every cluster.</summary>
+    static readonly TimeSpan IdleInterval = TimeSpan.FromMinutes(1);
+
+    readonly ConcurrentDictionary<ObjectKey, IReadOnlyList<V1Secret>> last = new();
+
+    /// <summary>The StoreCluster's resource version at the last list, while every reconcile since was idle.</summary>
+    readonly ConcurrentDictionary<ObjectKey, (string Version, DateTime ListedAt)> current = new();
+
+    /// <summary>The view with what was read, or with why it could not be.</summary>
+    public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
+    {
+        var key = new ObjectKey(view.Namespace, view.Name);
+        var version = view.Cluster.Metadata.ResourceVersion;
+        if (
+            !current.TryGetValue(key, out var listed)
+            || listed.Version != version
+            || view.ObservedAt - listed.ListedAt >= IdleInterval
+        )
+        {
+            current.TryRemove(key, out _);
+            view = await ListAsync(view, cancellation);
+            // Other issuers' Secrets change without the operator, and it may be waiting for that.
+            if (
+                view is { SecretsRefused: null, Given.Count: 0 }
+                && TlsSides.All.All(side => view.Spec.Issuer(side).IsSelfSigned)
+            )
+                current[key] = (version, view.ObservedAt);
+            return view;
+        }
+
+        return view with
+        {
+            Secrets = last[key],
+        };
+    }
+
+    /// <summary>The next reconcile lists the Secrets again.</summary>
+    public void Invalidate(ObjectKey key) => current.TryRemove(key, out _);
+
+    public void Forget(ObjectKey key)
+    {
+        Invalidate(key);
+        last.TryRemove(key, out _);
+    }
+
+    async Task<ClusterView> ListAsync(ClusterView view, CancellationToken cancellation)
+    {
+        var answer = await api.ListAsync<V1Secret>(
+            view.Namespace,
+            $"{Labels.Cluster}={view.Name}",
+            fields: null,
+            cancellation
+        );
+        if (answer.Error is { } error)
+            return Refused(view, error);
+        // Taken for missing, it would be made anew.
+        if (
+            answer.Value!.Unreadable.FirstOrDefault(flaw => ReservedNames.Contains(view.Name, flaw.Key.Name)) is
+            { } flaw
+        )
+            return view with { SecretsRefused = $"Secret {flaw.Key.Name}: {flaw.Why}" };
+        // They stay in memory until the next pass, and anybody may have given the label to others.
+        var read = answer.Value.Items.Where(secret => ReservedNames.Contains(view.Name, secret.Metadata.Name)).ToList();
+        foreach (var name in ProvidedCertificates.Names(view.Spec))
+        {
+            var one = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
+            if (one.Error is { NotFound: false } refused)
+                return Refused(view, refused);
+            if (one.Value is { } secret && read.All(other => other.Metadata.Name != name))
+                read.Add(secret);
+        }
+
+        var known = Known(new ObjectKey(view.Namespace, view.Name), read);
+        return await AddManagedAsync(
+            view with
+            {
+                Secrets = [.. known.Where(IsOurs)],
+                Given = known
+                    .Where(secret => !IsOurs(secret))
+                    .ToDictionary(secret => secret.Metadata.Name, StringComparer.Ordinal),
+            },
+            cancellation
+        );
+    }
+
+    /// <summary>A lack of rights lasts, and so does a Secret that is too large, or too many of them. After anything
+    /// else the next pass may know better: this one ends, and status stays as it is.</summary>
+    static ClusterView Refused(ClusterView view, ApiError error) =>
+        view with
+        {
+            SecretsRefused = error switch
+            {
+                { Status: HttpStatusCode.Forbidden } =>
+                    $"the operator has no permission for Secrets in namespace {view.Namespace}; add the namespace to"
+                        + $" the chart's value rbac.secretNamespaces ({error})",
+                { Reason: "Unreadable" or "TooLarge" } => error.Message,
+                _ => throw new HttpRequestException($"{error}"),
+            },
+        };
+
+    async Task<ClusterView> AddManagedAsync(ClusterView view, CancellationToken cancellation)
+    {
+        if (TlsSides.All.All(side => view.Spec.Issuer(side).CertManager is null))
+            return view;
+        var answer = await api.ListAsync<ManagedCertificate>(
+            view.Namespace,
+            $"{Labels.ManagedByOperator},{Labels.Cluster}={view.Name}",
+            fields: null,
+            cancellation
+        );
+        return answer.Error is { } error
+            ? view with
+            {
+                ManagedRefused = Refused(error),
+            }
+            : view with
+            {
+                Managed = answer.Value!.Items,
+            };
+    }
+
+    static (Reason, string) Refused(ApiError error) =>
+        error.Status switch
+        {
+            HttpStatusCode.NotFound => (
+                Reason.CertManagerMissing,
+                "this Kubernetes does not serve certificates.cert-manager.io/v1; install cert-manager, with"
+                    + " its CustomResourceDefinitions"
+            ),
+            HttpStatusCode.Forbidden => (
+                Reason.CertManagerForbidden,
+                "the operator may not make certificates of cert-manager; set the chart's value"
+                    + $" rbac.certManager to true: {error.Message}"
+            ),
+            _ => (Reason.CertManagerUnreadable, $"the Certificates cannot be read: {error}"),
+        };
+
+    List<V1Secret> Known(ObjectKey cluster, IEnumerable<V1Secret> read)
+    {
+        var before = last.GetValueOrDefault(cluster) ?? [];
+        var known = read.Select(secret =>
+                before.FirstOrDefault(same =>
+                    same.Metadata.Uid == secret.Metadata.Uid
+                    && same.Metadata.ResourceVersion == secret.Metadata.ResourceVersion
+                ) ?? secret
+            )
+            .ToList();
+        last[cluster] = known;
+        return known;
+    }
+
+    static bool IsOurs(IKubernetesObject<V1ObjectMeta> item) =>
+        item.Metadata.Labels is { } labels && labels.TryGetValue(Labels.ManagedBy, out var by) && by == Labels.Operator;
+}

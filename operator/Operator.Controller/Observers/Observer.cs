@@ -1,0 +1,346 @@
+using k8s.Models;
+using Operator.Core;
+
+namespace Operator.Controller;
+
+/// <summary>Gathers one <see cref="ClusterView"/>: the caches, and what the members answer now.</summary>
+/// <param name="neighbours">Null where no NetworkPolicies are kept.</param>
+sealed class Observer(
+    KubeApi api,
+    Caches caches,
+    MemberClient members,
+    AgentClient agents,
+    AuthObserver authentication,
+    HandshakeProbe handshakes,
+    string defaultImage,
+    TimeProvider time,
+    PlatformPolicy platform,
+    NetworkPolicyPeers? neighbours = null
+)
+{
+    readonly CertificateObserver secrets = new(api);
+    readonly WarningEventObserver warnings = new(api);
+    readonly PodMonitorObserver monitors = new(api);
+    readonly ReferencedSecretObserver named = new(api);
+    readonly VolumeAffinityObserver homes = new(api);
+
+    public async Task<ClusterView> ObserveAsync(StoreCluster cluster, CancellationToken cancellation)
+    {
+        var key = ObjectCache<StoreCluster>.KeyOf(cluster);
+        var pods = caches.MembersPods(key);
+        var (claims, unlabelled) = cluster.Status?.ClusterToken is null
+            ? await ClaimsNowAsync(key, cancellation)
+            : (caches.Claims.OwnedBy(key), await UnlabelledClaimsAsync(cluster, cancellation));
+        var approved = caches
+            .Restores.All.Where(restore =>
+                restore.Status is { Phase: StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining }
+                && restore.Spec.Cluster == key.Name
+                && restore.Metadata.NamespaceProperty == key.Namespace
+            )
+            .OrderByDescending(restore => restore.Status!.EpochAfter)
+            .ThenBy(restore => restore.Metadata.Name, StringComparer.Ordinal)
+            .FirstOrDefault();
+        var view = AcceptedSpec.Of(
+            new ClusterView
+            {
+                Cluster = cluster,
+                ObservedAt = Seconds(time.GetUtcNow().UtcDateTime),
+                DefaultImage = defaultImage,
+                StatefulSets = caches.StatefulSets.OwnedBy(key),
+                Revisions = caches.Revisions.OwnedBy(key),
+                Pods = pods,
+                Claims = claims,
+                UnlabelledClaims = unlabelled,
+                UnlabelledPods = await UnlabelledPodsAsync(key, cancellation),
+                Services = caches.Services.OwnedBy(key),
+                Budgets = caches.Budgets.OwnedBy(key),
+                NetworkPolicies = caches.NetworkPolicies.OwnedBy(key),
+                NetworkPolicyPeers = neighbours,
+                Platform = platform,
+                Unreadable = caches.UnreadableOf(key),
+                RestoreBackup = cluster.Spec.Bootstrap?.Restore?.Backup is { } backup
+                    ? caches.Backups.Get(new ObjectKey(key.Namespace, backup))
+                    : null,
+                Approved = approved,
+                Trial = caches.Trials.GetValueOrDefault(key),
+                VolumeAcceptedAt = caches.AcceptedVolumes.TryGetValue(key, out var accepted) ? accepted : null,
+            }
+        );
+        // What follows asks for what that spec names.
+        cluster = view.Cluster;
+        view = await secrets.AddToAsync(view, cancellation);
+        view = await monitors.AddToAsync(view, cancellation);
+        view = await named.AddToAsync(view, cancellation);
+        var passwords = await authentication.ReadSecretsAsync(view, cancellation);
+        view = view with { Secrets = [.. view.Secrets.UnionBy(passwords?.Own ?? [], secret => secret.Metadata.Name)] };
+        var answers = await AskAllAsync(cluster, passwords, [.. Reachable(view)], cancellation);
+        var voters = Able(answers);
+        var (membership, dissenting) = await ReadMembershipAsync(cluster, voters, cancellation);
+        var heard = view with
+        {
+            Reports = answers
+                .Where(answer => answer.Report is not null)
+                .ToDictionary(answer => answer.Name, answer => answer.Report!),
+            Refusals = answers
+                .Where(answer => answer.Refusal is not null)
+                .ToDictionary(answer => answer.Name, answer => answer.Refusal!),
+            Membership = membership,
+            Remembered =
+                view is { Formed: true, Status.Voters: null } && membership is null
+                    ? await ReadRememberedAsync(cluster, answers, cancellation)
+                    : [],
+            Dissenting = dissenting,
+        };
+        return heard with
+        {
+            WarningEvents = await warnings.OfAsync(view, cancellation),
+            Homes = await homes.OfAsync(view, cancellation),
+            Auth = passwords is null
+                ? null
+                : await authentication.ViewAsync(
+                    heard,
+                    passwords,
+                    [
+                        .. voters
+                            .Concat(answers.Where(answer => answer.Refusal is not null))
+                            .Select(answer => (answer.Name, answer.Address)),
+                    ],
+                    cancellation
+                ),
+            Handshakes = await handshakes.ShakeAsync(view, cancellation),
+            EtcdCopy = view.Formed ? null : await agents.EtcdCopyAsync(pods, cancellation),
+            Agents = await agents.AllAsync(
+                key,
+                [.. pods.Where(pod => !view.IsRetired(MemberName.OfPod(key.Name, pod.Metadata.Name)))],
+                cancellation
+            ),
+        };
+    }
+
+    /// <summary>Whether a new cluster begins empty is decided by the volumes that are there, and a watch may lag. Nor
+    /// does it see claims that somebody has made anew without labels.</summary>
+    async Task<(
+        IReadOnlyList<V1PersistentVolumeClaim> Labelled,
+        IReadOnlyList<V1PersistentVolumeClaim> Others
+    )> ClaimsNowAsync(ObjectKey key, CancellationToken cancellation)
+    {
+        // No label can say so long a name, and asking for it would be an error. The planner says what is wrong.
+        const int labelMax = 63;
+        if (key.Name.Length > labelMax)
+            return ([], []);
+        Task<ApiResult<Listing<V1PersistentVolumeClaim>>> ListAsync(string? labels) =>
+            api.ListAsync<V1PersistentVolumeClaim>(key.Namespace, labels, fields: null, cancellation);
+        var answer = await ListAsync(labels: null);
+        // A namespace may have more of them than one pass reads.
+        if (answer.Value is null)
+            answer = await ListAsync($"{Labels.ManagedByOperator},{Labels.Cluster}={key.Name}");
+        var claims = answer.Value?.Items ?? throw new HttpRequestException($"{answer.Error}");
+        return (
+            [.. claims.Where(claim => Labels.AreOn(claim.Metadata, key.Name))],
+            [
+                .. claims.Where(claim =>
+                    !Labels.AreOn(claim.Metadata, key.Name) && ReservedNames.Contains(key.Name, claim.Metadata.Name)
+                ),
+            ]
+        );
+    }
+
+    /// <summary>Of members whose volume claim no watch tells of as theirs.</summary>
+    async Task<IReadOnlyList<V1PersistentVolumeClaim>> UnlabelledClaimsAsync(
+        StoreCluster cluster,
+        CancellationToken cancellation
+    )
+    {
+        var key = ObjectCache<StoreCluster>.KeyOf(cluster);
+        var members = caches
+            .StatefulSets.OwnedBy(key)
+            .Select(set => set.Metadata.Name)
+            .Union(cluster.Status?.Members?.Select(member => member.Name) ?? [])
+            .Select(name => MemberName.Parse(key.Name, name))
+            .OfType<MemberName>()
+            .Take(MemberList.MaxMembers);
+        var unlabelled = new List<V1PersistentVolumeClaim>();
+        foreach (var member in members)
+        {
+            var name = new ObjectKey(key.Namespace, member.Claim);
+            var claim = caches.Claims.Get(name)
+                ?? (await api.GetAsync<V1PersistentVolumeClaim>(name, cancellation)).Value;
+            if (claim is not null && !Labels.AreOn(claim.Metadata, key.Name))
+                unlabelled.Add(claim);
+        }
+
+        return unlabelled;
+    }
+
+    async Task<IReadOnlyList<V1Pod>> UnlabelledPodsAsync(ObjectKey cluster, CancellationToken cancellation)
+    {
+        var running = caches
+            .StatefulSets.OwnedBy(cluster)
+            .Where(set => set.Spec.Replicas != 0 && MemberName.Parse(cluster.Name, set.Metadata.Name) is not null)
+            .Take(MemberList.MaxMembers);
+        var unlabelled = new List<V1Pod>();
+        foreach (var set in running)
+        {
+            var key = new ObjectKey(cluster.Namespace, $"{set.Metadata.Name}-0");
+            // The StatefulSet releases a pod that has lost the member label, and adopts it when the label is back.
+            if (
+                (caches.Pods.Get(key) ?? (await api.GetAsync<V1Pod>(key, cancellation)).Value) is { } pod
+                && (
+                    pod.GetController() is { } owner
+                        ? owner.Uid == set.Uid() && !Labels.AreOn(pod.Metadata, cluster.Name)
+                        : pod.GetAnnotation(Annotations.Render) is not null
+                )
+            )
+                unlabelled.Add(pod);
+        }
+
+        return unlabelled;
+    }
+
+    /// <summary>The cluster is not idle: the next reconcile must not reuse what this one observed.</summary>
+    public void Invalidate(ObjectKey key) => secrets.Invalidate(key);
+
+    public void Forget(ObjectKey key)
+    {
+        secrets.Forget(key);
+        members.Forget(key);
+        warnings.Forget(key);
+        named.Forget(key);
+        caches.Trials.TryRemove(key, out _);
+        caches.AcceptedVolumes.TryRemove(key, out _);
+        homes.Forget(key);
+    }
+
+    /// <summary>Members of a former epoch are not asked: what they say is of another cluster.</summary>
+    IEnumerable<(MemberName Name, MemberEndpoint Address)> Reachable(ClusterView view)
+    {
+        foreach (var pod in view.Pods.Where(pod => pod.Status?.Phase == "Running"))
+        {
+            if (
+                MemberName.OfPod(view.Name, pod.Metadata.Name) is { } name
+                && !view.IsRetired(name)
+                && members.EndpointOf(view, name) is { } address
+            )
+                yield return (name, address);
+        }
+    }
+
+    sealed record MemberAnswer(MemberName Name, MemberEndpoint Address, MemberReport? Report, string? Refusal);
+
+    /// <summary>With the token of an earlier login; those who do not know it (any more) are asked again with that of a
+    /// new one. A member knows no token from before its restart, and a learner none from before it was there.</summary>
+    async Task<IReadOnlyList<MemberAnswer>> AskAllAsync(
+        StoreCluster cluster,
+        AuthSecrets? secrets,
+        IReadOnlyList<(MemberName Name, MemberEndpoint Address)> reachable,
+        CancellationToken cancellation
+    )
+    {
+        var token = authentication.TokenOf(cluster);
+        var answers = await Task.WhenAll(
+            reachable.Select(member => AskAsync(member.Name, member.Address, token, cancellation))
+        );
+        if (secrets is null || answers.All(answer => answer.Refusal is null))
+            return answers;
+        // Those that answered first: among those that refuse may be a learner, which takes no logins.
+        var addresses = Able(answers)
+            .Concat(answers.Where(answer => answer.Refusal is not null))
+            .Select(answer => answer.Address)
+            .ToList();
+        if (await authentication.LogInAsync(cluster, secrets, addresses, cancellation) is not { } fresh)
+            return answers;
+        return await Task.WhenAll(
+            answers.Select(answer =>
+                answer.Refusal is null
+                    ? Task.FromResult(answer)
+                    : AskAsync(answer.Name, answer.Address, fresh, cancellation)
+            )
+        );
+    }
+
+    async Task<MemberAnswer> AskAsync(
+        MemberName name,
+        MemberEndpoint address,
+        string? token,
+        CancellationToken cancellation
+    )
+    {
+        var (report, refusal) = await members.ReportAsync(address, token, cancellation);
+        return new MemberAnswer(name, address, report, refusal);
+    }
+
+    /// <summary>Those who know a leader: voters first, and of them the leader.</summary>
+    static List<MemberAnswer> Able(IReadOnlyList<MemberAnswer> answers) =>
+        [
+            .. answers
+                .Where(answer => answer.Report is { Leader: not 0 })
+                .OrderBy(answer => answer.Report!.Learner)
+                .ThenByDescending(answer => answer.Report!.MemberId == answer.Report.Leader),
+        ];
+
+    /// <summary>What most voters say; where as many say something else, what the leader says. They differ only when one
+    /// of them lies. Learners give no list.</summary>
+    async Task<(MemberList?, IReadOnlyDictionary<MemberName, MemberList?> Dissenting)> ReadMembershipAsync(
+        StoreCluster cluster,
+        IReadOnlyList<MemberAnswer> able,
+        CancellationToken cancellation
+    )
+    {
+        var token = authentication.TokenOf(cluster);
+        var lists = await Task.WhenAll(
+            able.Where(voter => voter.Report is { Learner: false })
+                .Select(async voter =>
+                    (
+                        voter.Name,
+                        List: await members.ListAsync(
+                            voter.Address,
+                            token,
+                            cluster.Metadata.Name,
+                            linearizable: true,
+                            cancellation
+                        )
+                    )
+                )
+        );
+        var agreed = lists
+            .Where(answer => answer.List is not null)
+            .GroupBy(answer => answer.List!.Text, StringComparer.Ordinal)
+            .MaxBy(same => same.Count());
+        return (
+            agreed?.First().List,
+            lists
+                .Where(answer => answer.List?.Text != agreed?.Key)
+                .ToDictionary(answer => answer.Name, answer => answer.List)
+        );
+    }
+
+    /// <summary>By the one whose log goes furthest.</summary>
+    async Task<IReadOnlyList<MemberName>> ReadRememberedAsync(
+        StoreCluster cluster,
+        IReadOnlyList<MemberAnswer> answers,
+        CancellationToken cancellation
+    )
+    {
+        var best = answers
+            .Where(answer => answer.Report is { Leader: 0, Learner: false, Rebuilding: false })
+            .MaxBy(answer => answer.Report!.LogEnd);
+        var list = best is null
+            ? null
+            : await members.ListAsync(
+                best.Address,
+                authentication.TokenOf(cluster),
+                cluster.Metadata.Name,
+                linearizable: false,
+                cancellation
+            );
+        return
+        [
+            .. (list?.Members ?? [])
+                .Where(member => !member.Learner)
+                .Select(member => member.Name)
+                .OfType<MemberName>(),
+        ];
+    }
+
+    static DateTime Seconds(DateTime time) => new(time.Ticks - time.Ticks % TimeSpan.TicksPerSecond, DateTimeKind.Utc);
+}

@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using k8s.Models;
+using Operator.Core;
+
+namespace Operator.Controller;
+
+/// <summary>Asks Kubernetes what it has to say, as events, about the objects that keep members waiting, and remembers
+/// it until they have come.</summary>
+/// <remarks>Events are asked for object by object and not watched: a busy cluster has more of them than of everything
+/// else together. Without them status is less precise, so a refusal is no failure of the pass.</remarks>
+sealed class WarningEventObserver(KubeApi api)
+{
+    sealed record Wait(DateTime Since, DateTime? AskedAt, IReadOnlyList<WarningEvent> Said);
+
+    /// <summary>By cluster and by the uid of what it waits for, with the generation of a StatefulSet.</summary>
+    readonly ConcurrentDictionary<ObjectKey, IReadOnlyDictionary<string, Wait>> waits = new();
+
+    public async Task<IReadOnlyList<WarningEvent>> OfAsync(ClusterView view, CancellationToken cancellation)
+    {
+        var key = new ObjectKey(view.Namespace, view.Name);
+        var (before, now) = (waits.GetValueOrDefault(key), new Dictionary<string, Wait>(StringComparer.Ordinal));
+        // After a restart, waiting before the first query would drop the cause from status and clear Stalled.
+        var isResuming =
+            before is null && view.Status.Members?.Any(one => one.State == nameof(MemberState.Failed)) == true;
+        foreach (var uid in Subjects(view))
+        {
+            var set = view.StatefulSets.FirstOrDefault(set => set.Metadata.Uid == uid)?.Metadata;
+            // With another template it waits anew.
+            var waiting = $"{uid} {set?.Generation}";
+            var wait = before?.GetValueOrDefault(waiting) ?? new Wait(view.ObservedAt, AskedAt: null, []);
+            now[waiting] =
+                isResuming || WarningEvent.IsDue(wait.Since, wait.AskedAt, view.ObservedAt)
+                    ? wait with
+                    {
+                        AskedAt = view.ObservedAt,
+                        Said = await AskAsync(view.Namespace, uid, set?.Name, cancellation) ?? wait.Said,
+                    }
+                    : wait;
+        }
+
+        if (now.Count == 0)
+            waits.TryRemove(key, out _);
+        else
+            waits[key] = now;
+        return [.. now.Values.SelectMany(wait => wait.Said)];
+    }
+
+    public void Forget(ObjectKey cluster) => waits.TryRemove(cluster, out _);
+
+    static IEnumerable<string> Subjects(ClusterView view) =>
+        view
+            .StatefulSets.Select(set => (Set: set, Name: MemberName.Parse(view.Name, set.Metadata.Name)))
+            .Where(member => member.Name is not null)
+            .Select(member =>
+                WarningEvent.Subject(
+                    member.Name!.Value,
+                    member.Set,
+                    view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Name.Value.Pod),
+                    view.Claims.FirstOrDefault(claim => claim.Metadata.Name == member.Name.Value.Claim)
+                )
+            )
+            .OfType<string>();
+
+    /// <param name="set">The name of a StatefulSet that has the uid: what was said before it was changed is past. Null
+    /// for all else, which is made anew instead.</param>
+    async Task<IReadOnlyList<WarningEvent>?> AskAsync(
+        string @namespace,
+        string uid,
+        string? set,
+        CancellationToken cancellation
+    )
+    {
+        var since = set is null ? null : await ChangedAtAsync(new ObjectKey(@namespace, set), cancellation);
+        var answer = await api.ListAsync<Corev1Event>(
+            @namespace,
+            labels: null,
+            fields: $"involvedObject.uid={uid},type=Warning",
+            cancellation
+        );
+        return answer
+            .Value?.Items.Where(item => !((item.LastTimestamp ?? item.EventTime) < since))
+            .Select(item => new WarningEvent(uid, item.Reason ?? "", item.Message ?? ""))
+            .ToList();
+    }
+
+    /// <summary>When this operator last changed it. Caches do not keep that.</summary>
+    async Task<DateTime?> ChangedAtAsync(ObjectKey set, CancellationToken cancellation)
+    {
+        var there = await api.GetAsync<V1StatefulSet>(set, cancellation);
+        return there
+            .Value?.Metadata.ManagedFields?.Where(fields => fields.Manager == Names.FieldManager)
+            .Max(fields => fields.Time);
+    }
+}

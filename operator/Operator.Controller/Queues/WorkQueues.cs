@@ -1,0 +1,18 @@
+namespace Operator.Controller;
+
+/// <summary>One queue for each kind that the operator looks after.</summary>
+sealed class WorkQueues(TimeProvider time) : IDisposable
+{
+    public WorkQueue Clusters { get; } = new(OperatorMetrics.ControllerName, time);
+    public WorkQueue Backups { get; } = new("storebackup", time);
+    public WorkQueue Schedules { get; } = new("storebackupschedule", time);
+    public WorkQueue Restores { get; } = new("storerestore", time);
+
+    public void Dispose()
+    {
+        Restores.Dispose();
+        Schedules.Dispose();
+        Backups.Dispose();
+        Clusters.Dispose();
+    }
+}

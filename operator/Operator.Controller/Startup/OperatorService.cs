@@ -1,0 +1,186 @@
+using k8s;
+using k8s.Models;
+using Operator.Core;
+
+namespace Operator.Controller;
+
+/// <summary>The operator proper: caches from the start, work while it leads.</summary>
+sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime lifetime, ILogger<OperatorService> log)
+    : BackgroundService
+{
+    volatile Caches? caches;
+    volatile WatchHealth? health;
+
+    /// <inheritdoc cref="WatchHealth.Judge"/>
+    public string? Sickness => health?.Judge();
+
+    public bool Ready => caches?.Synced.IsCompletedSuccessfully == true;
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            if (!await RunAsync(stoppingToken))
+                return;
+            Log.LeadershipLost(log);
+            Environment.ExitCode = 1;
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            return;
+        }
+        catch (Exception failure)
+        {
+            Log.Broken(log, failure);
+            Environment.ExitCode = 1;
+        }
+
+        lifetime.StopApplication();
+    }
+
+    /// <returns>True when leadership was lost.</returns>
+    async Task<bool> RunAsync(CancellationToken stoppingToken)
+    {
+        // Also when a watch has ended: then nothing here may go on.
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+        var stopping = ending.Token;
+        var time = TimeProvider.System;
+        var api = KubeApi.Connect(KubernetesClientConfiguration.BuildDefaultConfig());
+        using var queues = new WorkQueues(time);
+        var caches = this.caches = new Caches(api, options.WatchNamespaces, queues, time, log, options.NetworkPolicies);
+        health = new WatchHealth(caches.Reflectors, () => api.SinceSuccess, time);
+        var metrics = new ClusterMetrics(caches.Clusters, caches.Schedules);
+        OperatorMetrics.Watch(metrics, caches.Reflectors, options.Workers);
+        Log.Starting(
+            log,
+            typeof(OperatorService).Assembly.GetName().Version!.ToString(3),
+            options.WatchNamespaces.Count == 0 ? "all namespaces" : string.Join(", ", options.WatchNamespaces),
+            options.DefaultImage
+        );
+
+        // Events and caches outlive the workers, so that what the last pass said is still sent; both end with the
+        // process.
+        using var background = new CancellationTokenSource();
+        var events = new EventRecorder(api, options.Identity, time, log);
+        var running = Task.WhenAll(WatchAsync(caches, ending, background.Token), events.RunAsync(background.Token));
+        try
+        {
+            await caches.Synced.WaitAsync(stopping);
+            Log.Synced(log);
+            var parts = new Parts(api, caches, queues, events, metrics, time);
+            Task Lead(Fence fence) => LeadAsync(parts, fence);
+            if (options.LeaderElect)
+                return await new LeaderElector(
+                    api,
+                    new ObjectKey(options.LeaseNamespace, options.LeaseName),
+                    options.Identity,
+                    time,
+                    log
+                ).RunAsync(Lead, stopping);
+            using var open = Fence.Open(time, stopping);
+            await Lead(open);
+            return false;
+        }
+        finally
+        {
+            await background.CancelAsync();
+            await running;
+        }
+    }
+
+    static async Task WatchAsync(Caches caches, CancellationTokenSource ending, CancellationToken background)
+    {
+        try
+        {
+            await caches.RunAsync(background);
+        }
+        finally
+        {
+            await ending.CancelAsync();
+        }
+    }
+
+    /// <summary>What is there before this process leads, and goes on after it.</summary>
+    sealed record Parts(
+        KubeApi Api,
+        Caches Caches,
+        WorkQueues Queues,
+        EventRecorder Events,
+        ClusterMetrics Metrics,
+        TimeProvider Time
+    );
+
+    async Task LeadAsync(Parts parts, Fence fence)
+    {
+        var (api, caches, queues, events, metrics, time) = parts;
+        using var members = new MemberClient(time, MemberConnection.Open);
+        var (users, tokens) = (new UserClient(members), new LoginTokens(time));
+        var (authentication, agents) = (new AuthObserver(api, users, tokens), new AgentClient(MemberConnection.Open));
+        var fulls = new FullBackupRequester(api, members, agents, authentication, fence, time);
+        var leadership = new NamespaceLeadership(
+            api,
+            caches.Clusters,
+            fence,
+            options.LeaderElect ? $"{options.LeaseNamespace}/{options.LeaseName}" : null,
+            time
+        );
+        IReconciler<T> Led<T>(IReconciler<T> inner)
+            where T : class, IKubernetesObject<V1ObjectMeta> => new NamespaceLeaderFilter<T>(inner, leadership, events);
+        var controller = new StoreClusterController(
+            new Observer(
+                api,
+                caches,
+                members,
+                agents,
+                authentication,
+                new HandshakeProbe(MemberConnection.Open),
+                options.DefaultImage,
+                time,
+                options.Platform,
+                options.NetworkPolicies
+                    ? new NetworkPolicyPeers(options.OwnNamespace, options.MonitoringNamespaces)
+                    : null
+            ),
+            new Executor(
+                api,
+                caches,
+                members,
+                new AuthExecutor(api, members, users, authentication, tokens),
+                tokens,
+                events,
+                fence
+            ),
+            new StatusWriter(api, caches.Clusters, fence, events, log),
+            new RevisionWriter(api, caches.Revisions, fence, events),
+            tokens,
+            events,
+            metrics,
+            new RolloutLimiter(options.MaxConcurrentRollouts, time),
+            leadership.Own,
+            log
+        );
+        var notice = new FailureStatusWriter(api, fence, time);
+        await Task.WhenAll(
+            new ReconcileLoop<StoreCluster>(queues.Clusters, caches.Clusters, time, log, notice).RunAsync(
+                Led(controller),
+                options.Workers,
+                fence.Lost
+            ),
+            new ReconcileLoop<StoreBackup>(queues.Backups, caches.Backups, time, log, notice).RunAsync(
+                Led(new StoreBackupController(api, caches, agents, fulls, fence, time)),
+                workers: 1,
+                fence.Lost
+            ),
+            new ReconcileLoop<StoreBackupSchedule>(queues.Schedules, caches.Schedules, time, log, notice).RunAsync(
+                Led(new StoreBackupScheduleController(api, caches, fence, events, time)),
+                workers: 1,
+                fence.Lost
+            ),
+            new ReconcileLoop<StoreRestore>(queues.Restores, caches.Restores, time, log, notice).RunAsync(
+                Led(new StoreRestoreController(api, caches, agents, fulls, fence, queues.Clusters.Add, events, time)),
+                workers: 1,
+                fence.Lost
+            )
+        );
+    }
+}
