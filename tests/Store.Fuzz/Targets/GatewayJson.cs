@@ -42,7 +42,7 @@ sealed class GatewayJson : Parser
     static async Task ReadAsync(PipeReader body, Google.Protobuf.Reflection.MessageDescriptor type)
     {
         const int PartsMax = 8192;
-        using var values = new JsonValues(body, new(Bytes: 8 << 10, TimeSpan.FromHours(1)), TimeProvider.System);
+        using var values = new JsonValueReader(body, new(Bytes: 8 << 10, TimeSpan.FromHours(1)), TimeProvider.System);
         try
         {
             while (await values.NextAsync(CancellationToken.None) is { } value)

@@ -45,6 +45,6 @@ public sealed class BrowserGuardTests
             http.Request.Headers["Sec-Fetch-Site"] = site;
         if (origin.Length > 0)
             http.Request.Headers.Origin = origin;
-        return new BrowserGuard(options, [new("http://store.example:2379")]).Refusal(http);
+        return new CrossSiteGuard(options, [new("http://store.example:2379")]).Refusal(http);
     }
 }

@@ -41,7 +41,7 @@ public sealed class ReadingTxnTests
         await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0]), TimeProvider.System);
         var flow = new FlowController(new(), MemoryBudget.Default, 1 << 20, TimeProvider.System);
         var service = new KvService(member.Options, member.Identity, member.Loop, flow);
-        var caller = new Caller(new DefaultHttpContext());
+        var caller = new RpcCall(new DefaultHttpContext());
         Assert.False((await service.PutAsync(new() { Key = Key, Value = Key }, caller)).Failed);
 
         var before = member.Engine.RowsRead;

@@ -15,7 +15,7 @@ sealed class AuthService(
     ReplicaLoop loop,
     ITokens tokens,
     PasswordHashing passwords,
-    UnprotectedPeers peers,
+    PeerSecurityCheck peers,
     bool isRequired,
     ILogger logger
 )
@@ -57,18 +57,20 @@ sealed class AuthService(
             ),
         ];
 
-    ValueTask<Answer> EnableAsync(AuthEnableRequest request, Caller caller) =>
+    ValueTask<RpcResult> EnableAsync(AuthEnableRequest request, RpcCall call) =>
         peers.WhyNotGuarded is { } why
-            ? new(Answer.Refuse("authentication is not turned on: " + why))
-            : ProposeAsync<AuthEnableResponse>(new() { AuthEnable = request }, caller, r => r.Header);
+            ? new(RpcResult.Refuse("authentication is not turned on: " + why))
+            : ProposeAsync<AuthEnableResponse>(new() { AuthEnable = request }, call, r => r.Header);
 
-    ValueTask<Answer> DisableAsync(AuthDisableRequest request, Caller caller) =>
+    ValueTask<RpcResult> DisableAsync(AuthDisableRequest request, RpcCall call) =>
         isRequired
-            ? new(Answer.Refuse($"authentication cannot be disabled: this member runs with --{AuthRequirement.Flag}"))
-            : ProposeAsync<AuthDisableResponse>(new() { AuthDisable = request }, caller, r => r.Header);
+            ? new(
+                RpcResult.Refuse($"authentication cannot be disabled: this member runs with --{AuthRequirement.Flag}")
+            )
+            : ProposeAsync<AuthDisableResponse>(new() { AuthDisable = request }, call, r => r.Header);
 
-    async ValueTask<Answer> StatusAsync(AuthStatusRequest request, Caller caller) =>
-        await ReadAsync(caller, view => Answer.Of(
+    async ValueTask<RpcResult> StatusAsync(AuthStatusRequest request, RpcCall call) =>
+        await ReadAsync(call, view => RpcResult.Of(
                 new AuthStatusResponse
                 {
                     Header = Header(view),
@@ -81,18 +83,18 @@ sealed class AuthService(
     /// AuthNotEnabled, AuthFailed, NoPasswordUser. The hash is checked outside the log, so it may be an old one by the
     /// time the token is granted: then the login begins anew, as in etcd.
     /// </summary>
-    async ValueTask<Answer> AuthenticateAsync(AuthenticateRequest request, Caller caller)
+    async ValueTask<RpcResult> AuthenticateAsync(AuthenticateRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
-        if (await loop.ReadIndexAsync(caller) is not StoreError.None and var notReady)
+        if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
         while (true)
         {
             var auth = loop.View.Auth;
             if (!auth.Enabled)
                 return StoreError.AuthNotEnabled;
-            if (await CheckPasswordAsync(auth, request, caller) is not StoreError.None and var wrong)
+            if (await CheckPasswordAsync(auth, request, call) is not StoreError.None and var wrong)
             {
                 if (refusals.MaySay(out var unsaid))
                     Log.LoginRefused(
@@ -107,21 +109,21 @@ sealed class AuthService(
             if (error != StoreError.None)
                 return error;
             if (loop.View.Auth.Revision == auth.Revision)
-                return Answer.Of(new AuthenticateResponse { Header = Header(loop.View), Token = token });
+                return RpcResult.Of(new AuthenticateResponse { Header = Header(loop.View), Token = token });
         }
     }
 
-    async Task<StoreError> CheckPasswordAsync(AuthView auth, AuthenticateRequest request, Caller caller)
+    async Task<StoreError> CheckPasswordAsync(AuthView auth, AuthenticateRequest request, RpcCall call)
     {
         var user = auth.Users.GetValueOrDefault(request.Name);
         if (user is { NoPassword: true })
             return StoreError.NoPasswordUser;
-        return await passwords.VerifyAsync(request.Password, user?.PasswordHash ?? default, caller)
+        return await passwords.VerifyAsync(request.Password, user?.PasswordHash ?? default, call)
             ? StoreError.None
             : StoreError.AuthFailed;
     }
 
-    async ValueTask<Answer> AddUserAsync(AuthUserAddRequest request, Caller caller)
+    async ValueTask<RpcResult> AddUserAsync(AuthUserAddRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
@@ -130,23 +132,23 @@ sealed class AuthService(
         var user = new UserPassword { Name = request.Name, NoPassword = request.Options?.NoPassword ?? false };
         if (!user.NoPassword)
         {
-            var (error, hash) = await passwords.HashAsync(request.Password, caller);
+            var (error, hash) = await passwords.HashAsync(request.Password, call);
             if (error != StoreError.None)
                 return error;
             user.Hash = ByteString.CopyFromUtf8(hash);
         }
-        return await GrowAsync<AuthUserAddResponse>(0, new() { UserAdd = user }, caller, r => r.Header);
+        return await GrowAsync<AuthUserAddResponse>(0, new() { UserAdd = user }, call, r => r.Header);
     }
 
     /// <summary>A client may bring the hash itself, in base64, as etcd allows.</summary>
-    async ValueTask<Answer> ChangePasswordAsync(AuthUserChangePasswordRequest request, Caller caller)
+    async ValueTask<RpcResult> ChangePasswordAsync(AuthUserChangePasswordRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
         var user = new UserPassword { Name = request.Name };
         if (request.Password.Length > 0)
         {
-            var (error, hash) = await passwords.HashAsync(request.Password, caller);
+            var (error, hash) = await passwords.HashAsync(request.Password, call);
             if (error != StoreError.None)
                 return error;
             user.Hash = ByteString.CopyFromUtf8(hash);
@@ -160,21 +162,21 @@ sealed class AuthService(
                 return StoreError.NoPasswordUser;
             user.Hash = ByteString.CopyFrom(bytes.AsSpan(0, count));
         }
-        return await ProposeAsync<AuthUserChangePasswordResponse>(new() { UserChangePassword = user }, caller, r =>
+        return await ProposeAsync<AuthUserChangePasswordResponse>(new() { UserChangePassword = user }, call, r =>
             r.Header
         );
     }
 
-    async ValueTask<Answer> GetUserAsync(AuthUserGetRequest request, Caller caller) =>
-        await ReadAsync(caller, view =>
+    async ValueTask<RpcResult> GetUserAsync(AuthUserGetRequest request, RpcCall call) =>
+        await ReadAsync(call, view =>
             view.Auth.Users.TryGetValue(request.Name, out var user)
-                ? Answer.Of(new AuthUserGetResponse { Header = Header(view), Roles = { user.Roles } })
+                ? RpcResult.Of(new AuthUserGetResponse { Header = Header(view), Roles = { user.Roles } })
                 : StoreError.UserNotFound
         );
 
-    async ValueTask<Answer> ListUsersAsync(AuthUserListRequest request, Caller caller) =>
-        await ReadAsync(caller, view =>
-            Answer.Of(
+    async ValueTask<RpcResult> ListUsersAsync(AuthUserListRequest request, RpcCall call) =>
+        await ReadAsync(call, view =>
+            RpcResult.Of(
                 new AuthUserListResponse
                 {
                     Header = Header(view),
@@ -183,42 +185,42 @@ sealed class AuthService(
             )
         );
 
-    ValueTask<Answer> DeleteUserAsync(AuthUserDeleteRequest request, Caller caller) =>
-        ProposeAsync<AuthUserDeleteResponse>(new() { UserDelete = request }, caller, r => r.Header);
+    ValueTask<RpcResult> DeleteUserAsync(AuthUserDeleteRequest request, RpcCall call) =>
+        ProposeAsync<AuthUserDeleteResponse>(new() { UserDelete = request }, call, r => r.Header);
 
     /// <summary>
     /// The role of backup agents is made when somebody first gets it: by a command of its own, which members of earlier
     /// versions know, too.
     /// </summary>
-    async ValueTask<Answer> GrantRoleAsync(AuthUserGrantRoleRequest request, Caller caller)
+    async ValueTask<RpcResult> GrantRoleAsync(AuthUserGrantRoleRequest request, RpcCall call)
     {
         var answer = await GrantAsync();
         if (answer.Error != StoreError.RoleNotFound || request.Role != AuthView.Backup)
             return answer;
-        var made = await AddRoleAsync(new() { Name = AuthView.Backup }, caller);
+        var made = await AddRoleAsync(new() { Name = AuthView.Backup }, call);
         return made.Failed && made.Error != StoreError.RoleAlreadyExists ? made : await GrantAsync();
 
-        ValueTask<Answer> GrantAsync() =>
+        ValueTask<RpcResult> GrantAsync() =>
             GrowAsync<AuthUserGrantRoleResponse>(
                 loop.View.Auth.Users.GetValueOrDefault(request.User)?.Bytes ?? 0,
                 new() { UserGrantRole = request },
-                caller,
+                call,
                 r => r.Header
             );
     }
 
-    ValueTask<Answer> RevokeRoleAsync(AuthUserRevokeRoleRequest request, Caller caller) =>
-        ProposeAsync<AuthUserRevokeRoleResponse>(new() { UserRevokeRole = request }, caller, r => r.Header);
+    ValueTask<RpcResult> RevokeRoleAsync(AuthUserRevokeRoleRequest request, RpcCall call) =>
+        ProposeAsync<AuthUserRevokeRoleResponse>(new() { UserRevokeRole = request }, call, r => r.Header);
 
-    ValueTask<Answer> AddRoleAsync(AuthRoleAddRequest request, Caller caller) =>
+    ValueTask<RpcResult> AddRoleAsync(AuthRoleAddRequest request, RpcCall call) =>
         RequestValidation.CheckName(request.Name) is not StoreError.None and var unfit
             ? new(unfit)
-            : GrowAsync<AuthRoleAddResponse>(0, new() { RoleAdd = request }, caller, r => r.Header);
+            : GrowAsync<AuthRoleAddResponse>(0, new() { RoleAdd = request }, call, r => r.Header);
 
-    async ValueTask<Answer> GetRoleAsync(AuthRoleGetRequest request, Caller caller) =>
-        await ReadAsync(caller, view =>
+    async ValueTask<RpcResult> GetRoleAsync(AuthRoleGetRequest request, RpcCall call) =>
+        await ReadAsync(call, view =>
             view.Auth.Roles.TryGetValue(request.Role, out var role)
-                ? Answer.Of(
+                ? RpcResult.Of(
                     new AuthRoleGetResponse
                     {
                         Header = Header(view),
@@ -233,9 +235,9 @@ sealed class AuthService(
                 : StoreError.RoleNotFound
         );
 
-    async ValueTask<Answer> ListRolesAsync(AuthRoleListRequest request, Caller caller) =>
-        await ReadAsync(caller, view =>
-            Answer.Of(
+    async ValueTask<RpcResult> ListRolesAsync(AuthRoleListRequest request, RpcCall call) =>
+        await ReadAsync(call, view =>
+            RpcResult.Of(
                 new AuthRoleListResponse
                 {
                     Header = Header(view),
@@ -244,25 +246,25 @@ sealed class AuthService(
             )
         );
 
-    ValueTask<Answer> DeleteRoleAsync(AuthRoleDeleteRequest request, Caller caller) =>
-        ProposeAsync<AuthRoleDeleteResponse>(new() { RoleDelete = request }, caller, r => r.Header);
+    ValueTask<RpcResult> DeleteRoleAsync(AuthRoleDeleteRequest request, RpcCall call) =>
+        ProposeAsync<AuthRoleDeleteResponse>(new() { RoleDelete = request }, call, r => r.Header);
 
-    ValueTask<Answer> GrantPermissionAsync(AuthRoleGrantPermissionRequest request, Caller caller) =>
+    ValueTask<RpcResult> GrantPermissionAsync(AuthRoleGrantPermissionRequest request, RpcCall call) =>
         GrowAsync<AuthRoleGrantPermissionResponse>(
             loop.View.Auth.Roles.GetValueOrDefault(request.Name)?.Bytes ?? 0,
             new() { RoleGrantPermission = request },
-            caller,
+            call,
             r => r.Header
         );
 
-    ValueTask<Answer> RevokePermissionAsync(AuthRoleRevokePermissionRequest request, Caller caller) =>
-        ProposeAsync<AuthRoleRevokePermissionResponse>(new() { RoleRevokePermission = request }, caller, r => r.Header);
+    ValueTask<RpcResult> RevokePermissionAsync(AuthRoleRevokePermissionRequest request, RpcCall call) =>
+        ProposeAsync<AuthRoleRevokePermissionResponse>(new() { RoleRevokePermission = request }, call, r => r.Header);
 
-    async ValueTask<Answer> ReadAsync(Caller caller, Func<StateView, Answer> read)
+    async ValueTask<RpcResult> ReadAsync(RpcCall call, Func<StateView, RpcResult> read)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
-        if (await loop.ReadIndexAsync(caller) is not StoreError.None and var notReady)
+        if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
         return read(loop.View);
     }
@@ -272,28 +274,32 @@ sealed class AuthService(
     /// one that lacks the memory would never start again.
     /// </summary>
     /// <param name="taken">By the user or role that gets more.</param>
-    ValueTask<Answer> GrowAsync<TResponse>(
+    ValueTask<RpcResult> GrowAsync<TResponse>(
         long taken,
         Command command,
-        Caller caller,
+        RpcCall call,
         Func<TResponse, ResponseHeader> headerOf
     )
         where TResponse : class, IMessage
     {
         var added = command.CalculateSize();
         if (taken + added > EntryBytesMax)
-            return new(Answer.Refuse("one user or role may take 1 MiB: permit ranges instead of single keys"));
+            return new(RpcResult.Refuse("one user or role may take 1 MiB: permit ranges instead of single keys"));
         return loop.View.Auth.Bytes + added > BytesMax
-            ? new(Answer.Refuse("users and roles may take 32 MiB together: delete some of them first"))
-            : ProposeAsync(command, caller, headerOf);
+            ? new(RpcResult.Refuse("users and roles may take 32 MiB together: delete some of them first"))
+            : ProposeAsync(command, call, headerOf);
     }
 
-    ValueTask<Answer> ProposeAsync<TResponse>(Command command, Caller caller, Func<TResponse, ResponseHeader> headerOf)
+    ValueTask<RpcResult> ProposeAsync<TResponse>(
+        Command command,
+        RpcCall call,
+        Func<TResponse, ResponseHeader> headerOf
+    )
         where TResponse : class, IMessage
     {
         if (loop.IsLearner)
             return new(StoreError.NotSupportedForLearner);
-        return loop.ProposeAsync(command, caller, identity, headerOf);
+        return loop.ProposeAsync(command, call, identity, headerOf);
     }
 
     ResponseHeader Header(StateView view) => identity.Header(view.Revision, loop.Status);

@@ -17,17 +17,17 @@ sealed class PasswordHashing(int cost, FairLimiter limiter)
     readonly string nobodys = $"$2a${cost:00}${new string('.', 53)}";
 
     /// <summary>PasswordTooLong.</summary>
-    public async Task<(StoreError Error, string Hash)> HashAsync(string password, Caller caller)
+    public async Task<(StoreError Error, string Hash)> HashAsync(string password, RpcCall call)
     {
         if (Encoding.UTF8.GetByteCount(password) > PasswordBytesMax)
             return (StoreError.PasswordTooLong, "");
-        return (StoreError.None, await TakeTurnAsync(() => BCryptHash.HashPassword(password, cost), caller));
+        return (StoreError.None, await TakeTurnAsync(() => BCryptHash.HashPassword(password, cost), call));
     }
 
     /// <param name="hash">Empty for a user that does not exist: the answer takes as long, and so tells nobody
     /// that.</param>
-    public Task<bool> VerifyAsync(string password, ReadOnlyMemory<byte> hash, Caller caller) =>
-        TakeTurnAsync(() => Verify(password, Encoding.ASCII.GetString(hash.Span)), caller);
+    public Task<bool> VerifyAsync(string password, ReadOnlyMemory<byte> hash, RpcCall call) =>
+        TakeTurnAsync(() => Verify(password, Encoding.ASCII.GetString(hash.Span)), call);
 
     /// <summary>False also for what is no hash, such as the one of a password that was set to nothing.</summary>
     bool Verify(string password, string hash)
@@ -43,9 +43,9 @@ sealed class PasswordHashing(int cost, FairLimiter limiter)
         return false;
     }
 
-    async Task<T> TakeTurnAsync<T>(Func<T> work, Caller caller)
+    async Task<T> TakeTurnAsync<T>(Func<T> work, RpcCall call)
     {
-        using var turn = await caller.TakeTurnAsync(limiter, 1);
+        using var turn = await call.TakeTurnAsync(limiter, 1);
         return await Task.Run(work, CancellationToken.None);
     }
 }

@@ -9,7 +9,7 @@ namespace Store.Server;
 
 /// <summary>etcdserverpb.Cluster. What may change when is decided by the replica; here requests become
 /// changes and views become answers.</summary>
-sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, UnprotectedPeers peers)
+sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, PeerSecurityCheck peers)
 {
     public IEnumerable<UnaryMethod> Methods =>
         [
@@ -20,23 +20,23 @@ sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, Unprotect
             UnaryMethod.Of("Cluster", "MemberPromote", MemberPromoteRequest.Parser, PromoteAsync),
         ];
 
-    async ValueTask<Answer> ListAsync(MemberListRequest request, Caller caller)
+    async ValueTask<RpcResult> ListAsync(MemberListRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
-        if (request.Linearizable && await loop.ReadIndexAsync(caller) is not StoreError.None and var error)
+        if (request.Linearizable && await loop.ReadIndexAsync(call) is not StoreError.None and var error)
             return error;
         var response = new MemberListResponse { Header = Header() };
         AddMembers(response.Members);
-        return Answer.Of(response);
+        return RpcResult.Of(response);
     }
 
-    async ValueTask<Answer> AddAsync(MemberAddRequest request, Caller caller)
+    async ValueTask<RpcResult> AddAsync(MemberAddRequest request, RpcCall call)
     {
         if (!AreUrls(request.PeerURLs))
             return StoreError.MemberBadUrls;
         if (peers.WhyNotJoined is { } why)
-            return Answer.Refuse("the member is not added while authentication is on: " + why);
+            return RpcResult.Refuse("the member is not added while authentication is on: " + why);
         var member = new Member
         {
             ID = NewId(loop.View.Cluster).Value,
@@ -46,26 +46,26 @@ sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, Unprotect
         var error = await ChangeAsync(
             request.IsLearner ? ConfigChangeKind.AddLearner : ConfigChangeKind.AddVoter,
             member,
-            caller
+            call
         );
         if (error != StoreError.None)
             return error;
         var response = new MemberAddResponse { Header = Header(), Member = member };
         AddMembers(response.Members);
-        return Answer.Of(response);
+        return RpcResult.Of(response);
     }
 
-    async ValueTask<Answer> RemoveAsync(MemberRemoveRequest request, Caller caller)
+    async ValueTask<RpcResult> RemoveAsync(MemberRemoveRequest request, RpcCall call)
     {
-        var error = await ChangeAsync(ConfigChangeKind.Remove, new() { ID = request.ID }, caller);
+        var error = await ChangeAsync(ConfigChangeKind.Remove, new() { ID = request.ID }, call);
         if (error != StoreError.None)
             return error;
         var response = new MemberRemoveResponse { Header = Header() };
         AddMembers(response.Members);
-        return Answer.Of(response);
+        return RpcResult.Of(response);
     }
 
-    async ValueTask<Answer> UpdateAsync(MemberUpdateRequest request, Caller caller)
+    async ValueTask<RpcResult> UpdateAsync(MemberUpdateRequest request, RpcCall call)
     {
         if (!AreUrls(request.PeerURLs))
             return StoreError.MemberBadUrls;
@@ -75,17 +75,17 @@ sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, Unprotect
         var member = MemberResponses.Of(old);
         member.PeerURLs.Clear();
         member.PeerURLs.Add(Plain(request.PeerURLs));
-        var error = await ChangeAsync(ConfigChangeKind.Update, member, caller);
+        var error = await ChangeAsync(ConfigChangeKind.Update, member, call);
         if (error != StoreError.None)
             return error;
         var response = new MemberUpdateResponse { Header = Header() };
         AddMembers(response.Members);
-        return Answer.Of(response);
+        return RpcResult.Of(response);
     }
 
-    async ValueTask<Answer> PromoteAsync(MemberPromoteRequest request, Caller caller)
+    async ValueTask<RpcResult> PromoteAsync(MemberPromoteRequest request, RpcCall call)
     {
-        var error = await ChangeAsync(ConfigChangeKind.Promote, new() { ID = request.ID }, caller);
+        var error = await ChangeAsync(ConfigChangeKind.Promote, new() { ID = request.ID }, call);
         if (error != StoreError.None)
         {
             StoreMetrics.LearnerPromotionFailures.Of(("Reason", StatusMapping.ToStatus(error).Detail)).Add();
@@ -94,14 +94,14 @@ sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, Unprotect
         StoreMetrics.LearnerPromotions.Add();
         var response = new MemberPromoteResponse { Header = Header() };
         AddMembers(response.Members);
-        return Answer.Of(response);
+        return RpcResult.Of(response);
     }
 
-    async ValueTask<StoreError> ChangeAsync(ConfigChangeKind kind, Member member, Caller caller)
+    async ValueTask<StoreError> ChangeAsync(ConfigChangeKind kind, Member member, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
-        var reply = await loop.ChangeMembershipAsync(kind, new MemberChange { Member = member }, caller.Aborted);
+        var reply = await loop.ChangeMembershipAsync(kind, new MemberChange { Member = member }, call.Aborted);
         return reply.Error != StoreError.None ? reply.Error : reply.Result?.Error ?? StoreError.None;
     }
 

@@ -27,7 +27,7 @@ sealed class ElectionObservers(
         ServerCallContext context
     )
     {
-        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime);
+        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime);
         var http = context.GetHttpContext();
         var authorization = client.Authorization;
         try

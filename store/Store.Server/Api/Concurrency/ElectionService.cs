@@ -9,7 +9,7 @@ sealed class ElectionService(LockQueue line)
 {
     const string NotLeader = "election: not leader";
 
-    static Answer LeaderMissing => Answer.Refuse("\"leader\" field must be provided");
+    static RpcResult LeaderMissing => RpcResult.Refuse("\"leader\" field must be provided");
 
     public IEnumerable<UnaryMethod> Methods =>
         [
@@ -21,9 +21,9 @@ sealed class ElectionService(LockQueue line)
 
     /// <summary>Answers once elected. Who campaigns again with its lease keeps its place, and proclaims the new
     /// value.</summary>
-    async ValueTask<Answer> CampaignAsync(CampaignRequest request, Caller caller)
+    async ValueTask<RpcResult> CampaignAsync(CampaignRequest request, RpcCall call)
     {
-        var (lease, noLease) = await line.LeaseAsync(request.Lease, caller);
+        var (lease, noLease) = await line.LeaseAsync(request.Lease, call);
         if (noLease is { } refused)
             return refused;
         var key = LockQueue.Key(request.Name, lease);
@@ -32,7 +32,7 @@ sealed class ElectionService(LockQueue line)
             0,
             [LockQueue.Put(key, request.Value, lease)],
             [LockQueue.Get(key)],
-            caller
+            call
         );
         if (entered is null)
             return refusal!.Value;
@@ -49,10 +49,10 @@ sealed class ElectionService(LockQueue line)
             leader.Rev = own.CreateRevision;
             if (
                 own.Value != request.Value
-                && await ProclaimAsync(leader, request.Value, caller) is { Message: null } failed
+                && await ProclaimAsync(leader, request.Value, call) is { Message: null } failed
             )
             {
-                await LeaveAsync(leader, caller);
+                await LeaveAsync(leader, call);
                 return failed;
             }
         }
@@ -60,64 +60,64 @@ sealed class ElectionService(LockQueue line)
         var waited = false;
         try
         {
-            var (header, problem) = await line.WaitAsync(request.Name, key, leader.Rev, NotLeader, caller);
+            var (header, problem) = await line.WaitAsync(request.Name, key, leader.Rev, NotLeader, call);
             if (header is null)
                 return problem!.Value;
             waited = true;
         }
         finally
         {
-            if (!waited && caller.Aborted.IsCancellationRequested)
-                await LeaveAsync(leader, caller);
+            if (!waited && call.Aborted.IsCancellationRequested)
+                await LeaveAsync(leader, call);
         }
 
-        return Answer.Of(new CampaignResponse { Header = entered.Header, Leader = leader });
+        return RpcResult.Of(new CampaignResponse { Header = entered.Header, Leader = leader });
     }
 
-    async ValueTask<Answer> ProclaimAsync(ProclaimRequest request, Caller caller)
+    async ValueTask<RpcResult> ProclaimAsync(ProclaimRequest request, RpcCall call)
     {
         if (request.Leader is not { } leader)
             return LeaderMissing;
-        var (lease, noLease) = await line.LeaseAsync(leader.Lease, caller);
-        return noLease ?? await ProclaimAsync(new(leader) { Lease = lease }, request.Value, caller);
+        var (lease, noLease) = await line.LeaseAsync(leader.Lease, call);
+        return noLease ?? await ProclaimAsync(new(leader) { Lease = lease }, request.Value, call);
     }
 
-    async ValueTask<Answer> LeaderAsync(LeaderRequest request, Caller caller)
+    async ValueTask<RpcResult> LeaderAsync(LeaderRequest request, RpcCall call)
     {
-        var found = await line.FirstAsync(request.Name, caller);
+        var found = await line.FirstAsync(request.Name, call);
         if (found.Message is not Protocol.Etcdserverpb.TxnResponse response)
             return LockQueue.Refuse(found);
         if (response.Responses[0].ResponseRange.Kvs is [var first])
             return found.As(new LeaderResponse { Header = response.Header, Kv = first });
         found.Release();
-        return Answer.Refuse("election: no leader");
+        return RpcResult.Refuse("election: no leader");
     }
 
     /// <summary>Resigning twice, or from what somebody else now holds, is no error, as in etcd.</summary>
-    async ValueTask<Answer> ResignAsync(ResignRequest request, Caller caller)
+    async ValueTask<RpcResult> ResignAsync(ResignRequest request, RpcCall call)
     {
         if (request.Leader is not { } leader)
             return LeaderMissing;
-        var (response, refusal) = await LeaveAsync(leader, caller);
-        return response is null ? refusal!.Value : Answer.Of(new ResignResponse { Header = response.Header });
+        var (response, refusal) = await LeaveAsync(leader, call);
+        return response is null ? refusal!.Value : RpcResult.Of(new ResignResponse { Header = response.Header });
     }
 
-    async ValueTask<Answer> ProclaimAsync(LeaderKey leader, ByteString value, Caller caller)
+    async ValueTask<RpcResult> ProclaimAsync(LeaderKey leader, ByteString value, RpcCall call)
     {
         var (response, refusal) = await line.IfCreatedAtAsync(
             leader.Key,
             leader.Rev,
             [LockQueue.Put(leader.Key, value, leader.Lease)],
             [],
-            caller
+            call
         );
         if (response is null)
             return refusal!.Value;
         return response.Succeeded
-            ? Answer.Of(new ProclaimResponse { Header = response.Header })
-            : Answer.Refuse(NotLeader);
+            ? RpcResult.Of(new ProclaimResponse { Header = response.Header })
+            : RpcResult.Refuse(NotLeader);
     }
 
-    Task<Step<Protocol.Etcdserverpb.TxnResponse>> LeaveAsync(LeaderKey leader, Caller caller) =>
-        line.IfCreatedAtAsync(leader.Key, leader.Rev, [LockQueue.Delete(leader.Key)], [], caller);
+    Task<Step<Protocol.Etcdserverpb.TxnResponse>> LeaveAsync(LeaderKey leader, RpcCall call) =>
+        line.IfCreatedAtAsync(leader.Key, leader.Rev, [LockQueue.Delete(leader.Key)], [], call);
 }

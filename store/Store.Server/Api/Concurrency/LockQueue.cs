@@ -6,7 +6,7 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>What a step came to: a response, or why there is none.</summary>
-readonly record struct Step<T>(T? Response, Answer? Refusal)
+readonly record struct Step<T>(T? Response, RpcResult? Refusal)
     where T : class;
 
 /// <summary>
@@ -31,8 +31,8 @@ sealed class LockQueue(
     const long LeaseSeconds = 60;
 
     /// <summary>Every error of these services has this shape in etcd: the text alone, code Unknown.</summary>
-    public static Answer Refuse(Answer answer) =>
-        answer.Refused ? answer : Answer.Refuse(StatusMapping.ToStatus(answer.Error).Detail);
+    public static RpcResult Refuse(RpcResult answer) =>
+        answer.Refused ? answer : RpcResult.Refuse(StatusMapping.ToStatus(answer.Error).Detail);
 
     public static ByteString Prefix(ByteString name) => ByteString.CopyFrom([.. name.Span, (byte)'/']);
 
@@ -70,7 +70,7 @@ sealed class LockQueue(
         long revision,
         RequestOp[] then,
         RequestOp[] otherwise,
-        Caller caller
+        RpcCall call
     )
     {
         var request = new TxnRequest();
@@ -85,30 +85,30 @@ sealed class LockQueue(
         );
         request.Success.Add(then);
         request.Failure.Add(otherwise);
-        return await RunAsync(request, caller);
+        return await RunAsync(request, call);
     }
 
     /// <summary>Without a condition: linearizable, and the response has an answer for each.</summary>
-    public async Task<Step<TxnResponse>> DoAsync(Caller caller, params RequestOp[] operations)
+    public async Task<Step<TxnResponse>> DoAsync(RpcCall call, params RequestOp[] operations)
     {
         var request = new TxnRequest();
         request.Success.Add(operations);
-        return await RunAsync(request, caller);
+        return await RunAsync(request, call);
     }
 
     /// <summary>A transaction that has found who stands in front. It may hold memory for that, until it is
     /// released.</summary>
-    public ValueTask<Answer> FirstAsync(ByteString name, Caller caller) =>
-        PassAsync(new() { Success = { First(name) } }, caller);
+    public ValueTask<RpcResult> FirstAsync(ByteString name, RpcCall call) =>
+        PassAsync(new() { Success = { First(name) } }, call);
 
     /// <summary>The lease itself, or a new one for 0.</summary>
-    public async Task<(long Lease, Answer? Refusal)> LeaseAsync(long lease, Caller caller)
+    public async Task<(long Lease, RpcResult? Refusal)> LeaseAsync(long lease, RpcCall call)
     {
         if (lease != 0)
             return (lease, null);
-        using var turn = await TakeTurnAsync(caller, caller.Aborted);
+        using var turn = await TakeTurnAsync(call, call.Aborted);
         var request = new LeaseGrantRequest { TTL = LeaseSeconds };
-        var answer = await access.PassAsync(caller.Http, new(RequiredAccess.GrantLease), signed =>
+        var answer = await access.PassAsync(call.Http, new(RequiredAccess.GrantLease), signed =>
             leases.GrantAsync(request, signed)
         );
         return answer.Message is LeaseGrantResponse granted ? (granted.ID, null) : (0, Refuse(answer));
@@ -126,24 +126,24 @@ sealed class LockQueue(
         ByteString key,
         long revision,
         string gone,
-        Caller caller
+        RpcCall call
     )
     {
         while (true)
         {
             var last = InLine(name, RangeRequest.Types.SortOrder.Descend);
             last.MaxCreateRevision = revision - 1;
-            var (response, refusal) = await DoAsync(caller, new RequestOp { RequestRange = last }, Get(key));
+            var (response, refusal) = await DoAsync(call, new RequestOp { RequestRange = last }, Get(key));
             if (response is null)
                 return new(null, refusal);
             if (response.Responses[1].ResponseRange.Kvs is not [var own] || own.CreateRevision != revision)
-                return new(null, Answer.Refuse(gone));
+                return new(null, RpcResult.Refuse(gone));
             if (response.Responses[0].ResponseRange.Kvs is not [var before])
                 return new(response.Header, null);
-            caller.Request?.Enter(RequestSteps.Clients);
-            if (await DeletedAsync(before.Key, key, response.Header.Revision + 1, caller) is { } denied)
+            call.Request?.Enter(RequestSteps.Clients);
+            if (await DeletedAsync(before.Key, key, response.Header.Revision + 1, call) is { } denied)
                 return new(null, denied);
-            caller.Request?.Enter(RequestSteps.Working);
+            call.Request?.Enter(RequestSteps.Working);
         }
     }
 
@@ -155,7 +155,7 @@ sealed class LockQueue(
 
     /// <summary>Waits until one of the two keys is deleted. Returns the rejection if the caller loses access to its
     /// own key.</summary>
-    async Task<Answer?> DeletedAsync(ByteString predecessor, ByteString own, long start, Caller caller)
+    async Task<RpcResult?> DeletedAsync(ByteString predecessor, ByteString own, long start, RpcCall call)
     {
         var required = RequiredAccess.Restore(own, ByteString.Empty);
         using var watch = new InternalWatch(
@@ -164,54 +164,54 @@ sealed class LockQueue(
             WatchRange.Of(predecessor.Span, []),
             WatchRange.Of(own.Span, [])
         );
-        var bearer = await access.AdmitAsync(caller.Http, required);
+        var bearer = await access.AdmitAsync(call.Http, required);
         if (bearer.Error != StoreError.None)
             return Refuse(bearer.Error);
         using var authorization = access.Streams.Open();
         authorization.Grant(bearer);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(caller.Aborted, authorization.Revoked);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, authorization.Revoked);
         try
         {
             // Null means that events were compacted: the caller reads the queue again.
             while (await watch.NextAsync(ended.Token) is { } events && !events.Any(e => e.IsDelete)) { }
         }
-        catch (OperationCanceledException) when (!caller.Aborted.IsCancellationRequested)
+        catch (OperationCanceledException) when (!call.Aborted.IsCancellationRequested)
         {
             // The caller keeps its place in the queue if the permission that it lost was an unrelated one.
         }
         if (
             !authorization.IsValid
-            && await access.AdmitAsync(caller.Http, required) is { Error: not StoreError.None } denied
+            && await access.AdmitAsync(call.Http, required) is { Error: not StoreError.None } denied
         )
             return Refuse(denied.Error);
         return null;
     }
 
-    async Task<Step<TxnResponse>> RunAsync(TxnRequest request, Caller caller)
+    async Task<Step<TxnResponse>> RunAsync(TxnRequest request, RpcCall call)
     {
-        var answer = await PassAsync(request, caller);
+        var answer = await PassAsync(request, call);
         answer.Release();
         return answer.Message is TxnResponse response ? new(response, null) : new(null, Refuse(answer));
     }
 
     /// <summary>Each step is a transaction of the caller's own, with the caller's permissions, as in etcd: watches
     /// follow only what a step has read.</summary>
-    async ValueTask<Answer> PassAsync(TxnRequest request, Caller caller)
+    async ValueTask<RpcResult> PassAsync(TxnRequest request, RpcCall call)
     {
         // Whoever gives up still has to leave the line.
         var leaves = request.Success is [{ RequestDeleteRange: not null }];
-        using var turn = await TakeTurnAsync(caller, leaves ? CancellationToken.None : caller.Aborted);
+        using var turn = await TakeTurnAsync(call, leaves ? CancellationToken.None : call.Aborted);
         var guard = new Guard(RequiredAccess.Of(request), Reads: RequestValidation.IsReadOnly(request));
-        return await access.PassAsync(caller.Http, guard, signed => kv.TxnAsync(request, signed));
+        return await access.PassAsync(call.Http, guard, signed => kv.TxnAsync(request, signed));
     }
 
     /// <summary>For calls that have none. Without a leader nobody works, as of other requests.</summary>
-    ValueTask<FairLimiter.Permit> TakeTurnAsync(Caller caller, CancellationToken cancellationToken)
+    ValueTask<FairLimiter.Permit> TakeTurnAsync(RpcCall call, CancellationToken cancellationToken)
     {
-        if (!loop.HasLeader || !UnaryMethod.MayWait(caller.Http.Request.Path.Value!))
+        if (!loop.HasLeader || !UnaryMethod.MayWait(call.Http.Request.Path.Value!))
             return default;
-        var turn = flow.Requests.AcquireAsync(caller.Client, 1, cancellationToken);
-        return caller.Request?.TakeTurnAsync(turn) ?? turn;
+        var turn = flow.Requests.AcquireAsync(call.Client, 1, cancellationToken);
+        return call.Request?.TakeTurnAsync(turn) ?? turn;
     }
 
     static RangeRequest InLine(ByteString name, RangeRequest.Types.SortOrder order) =>

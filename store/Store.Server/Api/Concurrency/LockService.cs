@@ -13,9 +13,9 @@ sealed class LockService(LockQueue line)
             UnaryMethod.At("/v3lockpb.Lock/Unlock", UnlockRequest.Parser, UnlockAsync),
         ];
 
-    async ValueTask<Answer> LockAsync(LockRequest request, Caller caller)
+    async ValueTask<RpcResult> LockAsync(LockRequest request, RpcCall call)
     {
-        var (lease, noLease) = await line.LeaseAsync(request.Lease, caller);
+        var (lease, noLease) = await line.LeaseAsync(request.Lease, call);
         if (noLease is { } refused)
             return refused;
         var key = LockQueue.Key(request.Name, lease);
@@ -24,7 +24,7 @@ sealed class LockService(LockQueue line)
             0,
             [LockQueue.Put(key, Google.Protobuf.ByteString.Empty, lease), LockQueue.First(request.Name)],
             [LockQueue.Get(key), LockQueue.First(request.Name)],
-            caller
+            call
         );
         if (entered is null)
             return refusal!.Value;
@@ -33,29 +33,29 @@ sealed class LockService(LockQueue line)
             : entered.Responses[0].ResponseRange.Kvs[0].CreateRevision;
         var first = entered.Responses[1].ResponseRange.Kvs;
         if (first.Count == 0 || first[0].CreateRevision == own)
-            return Answer.Of(new LockResponse { Header = entered.Header, Key = key });
-        return await WaitAsync(request, key, own, caller);
+            return RpcResult.Of(new LockResponse { Header = entered.Header, Key = key });
+        return await WaitAsync(request, key, own, call);
     }
 
-    async ValueTask<Answer> WaitAsync(LockRequest request, Google.Protobuf.ByteString key, long own, Caller caller)
+    async ValueTask<RpcResult> WaitAsync(LockRequest request, Google.Protobuf.ByteString key, long own, RpcCall call)
     {
         ResponseHeader? header = null;
         try
         {
-            (header, var refusal) = await line.WaitAsync(request.Name, key, own, "mutex: session is expired", caller);
-            return header is null ? refusal!.Value : Answer.Of(new LockResponse { Header = header, Key = key });
+            (header, var refusal) = await line.WaitAsync(request.Name, key, own, "mutex: session is expired", call);
+            return header is null ? refusal!.Value : RpcResult.Of(new LockResponse { Header = header, Key = key });
         }
         finally
         {
             // Whoever has given up must not hold up those behind.
             if (header is null)
-                await line.IfCreatedAtAsync(key, own, [LockQueue.Delete(key)], [], caller);
+                await line.IfCreatedAtAsync(key, own, [LockQueue.Delete(key)], [], call);
         }
     }
 
-    async ValueTask<Answer> UnlockAsync(UnlockRequest request, Caller caller)
+    async ValueTask<RpcResult> UnlockAsync(UnlockRequest request, RpcCall call)
     {
-        var (response, refusal) = await line.DoAsync(caller, LockQueue.Delete(request.Key));
-        return response is null ? refusal!.Value : Answer.Of(new UnlockResponse { Header = response.Header });
+        var (response, refusal) = await line.DoAsync(call, LockQueue.Delete(request.Key));
+        return response is null ? refusal!.Value : RpcResult.Of(new UnlockResponse { Header = response.Header });
     }
 }

@@ -59,7 +59,7 @@ sealed class HealthChecks
 
     async Task HealthAsync(HttpContext http)
     {
-        if (!await PlainAnswer.AcceptGetAsync(http))
+        if (!await PlainResponse.AcceptGetAsync(http))
             return;
         var excluded = http.Request.Query["exclude"];
         var serializable = http.Request.Query["serializable"] == "true";
@@ -121,7 +121,7 @@ sealed class HealthChecks
     /// <summary>?verbose lists every check, ?exclude=name leaves one out, /readyz/name asks one alone.</summary>
     async Task ProbeAsync(HttpContext http, string prefix, string name, Check[] checks)
     {
-        if (!await PlainAnswer.AcceptGetAsync(http))
+        if (!await PlainResponse.AcceptGetAsync(http))
             return;
         var excluded = http.Request.Query["exclude"];
         // With ?degraded=true, a member that serves what it can of a corrupt state stays behind its load balancer.
@@ -167,10 +167,10 @@ sealed class HealthChecks
 
     /// <summary>As text, JSON as well: etcd leaves the type to Go, which finds text.</summary>
     static Task AnswerAsync(HttpContext http, bool healthy, string body) =>
-        PlainAnswer.WriteAsync(
+        PlainResponse.WriteAsync(
             http,
             healthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable,
-            PlainAnswer.Text,
+            PlainResponse.Text,
             body
         );
 

@@ -7,15 +7,15 @@ static class VersionEndpoint
 {
     public static async Task ServeAsync(HttpContext http, ReplicaLoop loop)
     {
-        if (!await PlainAnswer.AcceptGetAsync(http))
+        if (!await PlainResponse.AcceptGetAsync(http))
             return;
         var view = loop.View.Cluster;
         var cluster = view.Version is { Length: > 0 } agreed ? agreed : "not_decided";
         var (etcd, storage, own) = (ServerVersion.Etcd, ServerVersion.StorageOf(view), ServerVersion.Own);
-        await PlainAnswer.WriteAsync(
+        await PlainResponse.WriteAsync(
             http,
             StatusCodes.Status200OK,
-            PlainAnswer.Json,
+            PlainResponse.Json,
             $$"""
             {"etcdserver":"{{etcd}}","etcdcluster":"{{cluster}}","storage":"{{storage}}","storecluster":"{{own}}"}
             """

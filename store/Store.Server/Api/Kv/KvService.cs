@@ -37,32 +37,32 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         ];
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<Answer> RangeAsync(RangeRequest request, Caller caller)
+    public async ValueTask<RpcResult> RangeAsync(RangeRequest request, RpcCall call)
     {
         StoreMetrics.Ranges.Add();
         if (RequestValidation.CheckRange(request) is not StoreError.None and var invalid)
             return invalid;
-        if (await ReadyToReadAsync(request.Serializable, caller) is not StoreError.None and var notReady)
+        if (await ReadyToReadAsync(request.Serializable, call) is not StoreError.None and var notReady)
             return notReady;
 
         var (rows, bytes) = Estimate(request);
-        if (bytes > PinnedRange.MemoryBytes)
-            return await PinnedAsync(request, rows, caller);
+        if (bytes > StreamedRange.MemoryBytes)
+            return await PinnedAsync(request, rows, call);
 
         FairLimiter.Permit lease = default;
         if (bytes > 0)
-            lease = await caller.TakeMemoryAsync(memory, bytes);
+            lease = await call.TakeMemoryAsync(memory, bytes);
         // Whoever writes the answer gives the lease back. Until there is an answer that falls to us, also when the read
         // throws: else it would be lost for ever.
         var answered = false;
         try
         {
-            using var turn = await TakeTurnToSearchAsync(request, caller);
+            using var turn = await TakeTurnToSearchAsync(request, call);
             var result = loop.View.Range(request, Math.Max(SmallAnswerBytes, 4 * bytes));
             if (result.Error == StoreError.None)
             {
                 answered = true;
-                return Answer.Of(new CollectedRange(identity, result, loop.Status, lease));
+                return RpcResult.Of(new BufferedRange(identity, result, loop.Status, lease));
             }
             if (result.Error != StoreError.AnswerTooLarge)
                 return result.Error;
@@ -73,28 +73,28 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
                 lease.Dispose();
         }
         // Its values are larger than most.
-        return await PinnedAsync(request, rows, caller);
+        return await PinnedAsync(request, rows, call);
     }
 
     /// <summary>A large range is not collected: it is read while it is written.</summary>
     /// <param name="rows">Of those that are sorted or filtered, each is held meanwhile without its value.</param>
-    async ValueTask<Answer> PinnedAsync(RangeRequest request, long rows, Caller caller)
+    async ValueTask<RpcResult> PinnedAsync(RangeRequest request, long rows, RpcCall call)
     {
-        var lease = await caller.TakeMemoryAsync(memory, PinnedRange.MemoryBytesFor(request, rows));
+        var lease = await call.TakeMemoryAsync(memory, StreamedRange.MemoryBytesFor(request, rows));
         PinnedView? view = null;
         var answered = false;
         try
         {
-            using var turn = await TakeTurnToSearchAsync(request, caller);
-            view = flow.PinnedViews.Pin(loop, caller.Http);
+            using var turn = await TakeTurnToSearchAsync(request, call);
+            view = flow.PinnedViews.Pin(loop, call.Http);
             // A response cannot end with an error status in the middle of its message.
             if (loop.Condition != StateCondition.Healthy)
-                await Task.Run(() => RangeRows.ReadThrough(view, request, memory.Budget), caller.Aborted);
+                await Task.Run(() => RangeRows.ReadThrough(view, request, memory.Budget), call.Aborted);
             var error = RangeRows.Begin(view, request, memory.Budget, out var range);
             if (error != StoreError.None)
                 return error;
             answered = true;
-            return Answer.Of(new PinnedRange(identity, view, range!, loop.Status, lease));
+            return RpcResult.Of(new StreamedRange(identity, view, range!, loop.Status, lease));
         }
         finally
         {
@@ -110,17 +110,17 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
     /// For the largest of a million keys all of them are looked at, and perhaps read from the disk. Some such requests
     /// would leave no thread to others. Whoever has its turn waits for nothing else.
     /// </summary>
-    ValueTask<FairLimiter.Permit> TakeTurnToSearchAsync(RangeRequest request, Caller caller) =>
+    ValueTask<FairLimiter.Permit> TakeTurnToSearchAsync(RangeRequest request, RpcCall call) =>
         RequestValidation.IsSearch(request) && loop.View.KeysOf(request) > LooksAlwaysLight
-            ? caller.TakeTurnAsync(flow.Work.Scans, 1)
+            ? call.TakeTurnAsync(flow.Work.Scans, 1)
             : default;
 
     /// <summary>Read in place, and proposed as it came; protobuf is asked only where that cannot be done.</summary>
-    ValueTask<Answer> PutAsync(ReadOnlySequence<byte> message, Caller caller)
+    ValueTask<RpcResult> PutAsync(ReadOnlySequence<byte> message, RpcCall call)
     {
         var bytes = message.IsSingleSegment ? message.FirstSpan : message.ToArray();
-        if (!caller.IsNobody || !PutFields.TryRead(bytes, out var put) || put.PrevKv)
-            return PutAsync(PutParser.ParseFrom(message), caller);
+        if (!call.IsNobody || !PutFields.TryRead(bytes, out var put) || put.PrevKv)
+            return PutAsync(PutParser.ParseFrom(message), call);
         StoreMetrics.Puts.Add();
         if (RequestValidation.CheckPut(put) is not StoreError.None and var invalid)
             return new(invalid);
@@ -128,27 +128,25 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
             return new(StoreError.LeaseTooLarge);
         return loop.IsLearner
             ? new(StoreError.NotSupportedForLearner)
-            : loop.AnswerAsync<PutResponse>(loop.ProposePutAsync(bytes, caller.Request), identity, static r =>
-                r.Header
-            );
+            : loop.AnswerAsync<PutResponse>(loop.ProposePutAsync(bytes, call.Request), identity, static r => r.Header);
     }
 
-    public ValueTask<Answer> PutAsync(PutRequest request, Caller caller)
+    public ValueTask<RpcResult> PutAsync(PutRequest request, RpcCall call)
     {
         StoreMetrics.Puts.Add();
         if (RequestValidation.CheckPut(request) is not StoreError.None and var invalid)
             return new(invalid);
         if (loop.View.Crowded.KeysOf(request.Lease) >= deletedKeysMax)
             return new(StoreError.LeaseTooLarge);
-        return ProposeWeighedAsync<PutResponse>(new() { Put = request }, caller, static r => r.Header);
+        return ProposeWeighedAsync<PutResponse>(new() { Put = request }, call, static r => r.Header);
     }
 
-    public ValueTask<Answer> DeleteRangeAsync(DeleteRangeRequest request, Caller caller)
+    public ValueTask<RpcResult> DeleteRangeAsync(DeleteRangeRequest request, RpcCall call)
     {
         StoreMetrics.Deletes.Add();
         if (RequestValidation.CheckDeleteRange(request) is not StoreError.None and var invalid)
             return new(invalid);
-        return ProposeWeighedAsync<DeleteRangeResponse>(new() { DeleteRange = request }, caller, static r => r.Header);
+        return ProposeWeighedAsync<DeleteRangeResponse>(new() { DeleteRange = request }, call, static r => r.Header);
     }
 
     /// <summary>
@@ -158,7 +156,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
     /// whether one may read is then checked with what is read. So it is under NOSPACE, which refuses what might have
     /// written, too.
     /// </summary>
-    public ValueTask<Answer> TxnAsync(TxnRequest request, Caller caller)
+    public ValueTask<RpcResult> TxnAsync(TxnRequest request, RpcCall call)
     {
         StoreMetrics.Txns.Add();
         if (RequestValidation.CheckTxn(request, options.TxnOperationsMax) is not StoreError.None and var invalid)
@@ -168,25 +166,25 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         var weight = loop.View.Weigh(request, memory.Budget);
         if (weight.Looks > CommandCost.LooksMax)
             return new(StoreError.TransactionTooLong);
-        return IsLight(weight) ? AnswerTxnAsync(request, caller) : AnswerHeavyTxnAsync(weight, request, caller);
+        return IsLight(weight) ? AnswerTxnAsync(request, call) : AnswerHeavyTxnAsync(weight, request, call);
     }
 
-    ValueTask<Answer> AnswerHeavyTxnAsync(CommandCost weight, TxnRequest request, Caller caller) =>
-        AnswerHeavyAsync(weight, caller, () => AnswerTxnAsync(request, caller));
+    ValueTask<RpcResult> AnswerHeavyTxnAsync(CommandCost weight, TxnRequest request, RpcCall call) =>
+        AnswerHeavyAsync(weight, call, () => AnswerTxnAsync(request, call));
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    async ValueTask<Answer> AnswerTxnAsync(TxnRequest request, Caller caller)
+    async ValueTask<RpcResult> AnswerTxnAsync(TxnRequest request, RpcCall call)
     {
         if (
             RequestValidation.IsReadOnly(request)
             || (
-                caller.IsNobody
+                call.IsNobody
                 && loop.View.Cluster is { IsFull: false, IsCorrupt: false }
                 && !loop.View.WouldWrite(request)
             )
         )
         {
-            var ready = await ReadyToReadAsync(RequestValidation.IsSerializable(request), caller);
+            var ready = await ReadyToReadAsync(RequestValidation.IsSerializable(request), call);
             if (ready != StoreError.None)
                 return ready;
             if (loop.View.Txn(request, memory.Budget) is { } read)
@@ -194,18 +192,16 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
                 if (read.Error != StoreError.None)
                     return read.Error;
                 identity.Stamp(read.Response!.Header, loop.Status);
-                return Answer.Of(read.Response);
+                return RpcResult.Of(read.Response);
             }
         }
 
-        return await ProposeAsync<TxnResponse>(new() { Txn = request }, caller, static r => r.Header);
+        return await ProposeAsync<TxnResponse>(new() { Txn = request }, call, static r => r.Header);
     }
 
-    public async ValueTask<Answer> CompactAsync(CompactionRequest request, Caller caller)
+    public async ValueTask<RpcResult> CompactAsync(CompactionRequest request, RpcCall call)
     {
-        var answer = await ProposeAsync<CompactionResponse>(new() { Compaction = request }, caller, static r =>
-            r.Header
-        );
+        var answer = await ProposeAsync<CompactionResponse>(new() { Compaction = request }, call, static r => r.Header);
         if (answer.Error != StoreError.None || !request.Physical)
             return answer;
         // `physical` asks for the space, too: the loop deletes in small pieces between its other work.
@@ -214,7 +210,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
             // Deleting is paused while the state is corrupt.
             if (loop.Condition != StateCondition.Healthy)
                 return loop.CorruptReadError;
-            await Task.Delay(CompactionPollInterval, caller.Aborted);
+            await Task.Delay(CompactionPollInterval, call.Aborted);
         }
         return answer;
     }
@@ -225,33 +221,37 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         && weight.Deletions <= deletedKeysMax
         && weight.Looks <= LooksAlwaysLight;
 
-    ValueTask<Answer> ProposeWeighedAsync<TResponse>(
+    ValueTask<RpcResult> ProposeWeighedAsync<TResponse>(
         Command command,
-        Caller caller,
+        RpcCall call,
         Func<TResponse, ResponseHeader> headerOf
     )
         where TResponse : class, IMessage
     {
         var weight = loop.View.Weigh(command, memory.Budget);
         return IsLight(weight)
-            ? ProposeAsync(command, caller, headerOf)
-            : ProposeHeavyAsync(weight, command, caller, headerOf);
+            ? ProposeAsync(command, call, headerOf)
+            : ProposeHeavyAsync(weight, command, call, headerOf);
     }
 
-    ValueTask<Answer> ProposeHeavyAsync<TResponse>(
+    ValueTask<RpcResult> ProposeHeavyAsync<TResponse>(
         CommandCost weight,
         Command command,
-        Caller caller,
+        RpcCall call,
         Func<TResponse, ResponseHeader> headerOf
     )
         where TResponse : class, IMessage =>
-        AnswerHeavyAsync(weight, caller, () => ProposeAsync(command, caller, headerOf));
+        AnswerHeavyAsync(weight, call, () => ProposeAsync(command, call, headerOf));
 
     /// <summary>
     /// Refuses what this member could not hold. In the log it would be too late: every member has to apply what stands
     /// there, again at each start. What is let in holds the memory of its answer until that is on its way.
     /// </summary>
-    async ValueTask<Answer> AnswerHeavyAsync(CommandCost weight, Caller caller, Func<ValueTask<Answer>> answerAsync)
+    async ValueTask<RpcResult> AnswerHeavyAsync(
+        CommandCost weight,
+        RpcCall call,
+        Func<ValueTask<RpcResult>> answerAsync
+    )
     {
         if (weight.AnswerCost > memory.Budget)
             return StoreError.AnswerTooLarge;
@@ -260,35 +260,39 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         // Everybody's writes wait while keys are looked at. Who asks for as many looks as there may be has one such
         // transaction under way at a time.
         var looksCost = memory.Budget * weight.Looks / CommandCost.LooksMax;
-        return await caller.WithMemoryAsync(memory, Math.Max(weight.AnswerCost, looksCost), answerAsync);
+        return await call.WithMemoryAsync(memory, Math.Max(weight.AnswerCost, looksCost), answerAsync);
     }
 
     /// <summary>Sends the command through the log and completes the header of its answer.</summary>
-    ValueTask<Answer> ProposeAsync<TResponse>(Command command, Caller caller, Func<TResponse, ResponseHeader> headerOf)
+    ValueTask<RpcResult> ProposeAsync<TResponse>(
+        Command command,
+        RpcCall call,
+        Func<TResponse, ResponseHeader> headerOf
+    )
         where TResponse : class, IMessage
     {
         if (loop.IsLearner)
             return new(StoreError.NotSupportedForLearner);
-        caller.Sign(command);
+        call.Sign(command);
         if (command.CalculateSize() > options.RequestBytesMax)
             return new(StoreError.RequestTooLarge);
-        return loop.AnswerAsync(loop.ProposeAsync(command, caller.Request), identity, headerOf);
+        return loop.AnswerAsync(loop.ProposeAsync(command, call.Request), identity, headerOf);
     }
 
     /// <summary>Learners serve serializable ranges alone.</summary>
-    async ValueTask<StoreError> ReadyToReadAsync(bool serializable, Caller caller)
+    async ValueTask<StoreError> ReadyToReadAsync(bool serializable, RpcCall call)
     {
         if (!serializable)
         {
             if (loop.IsLearner)
                 return StoreError.NotSupportedForLearner;
-            caller.Request?.Enter(RequestSteps.Leader);
+            call.Request?.Enter(RequestSteps.Leader);
             if (await loop.ReadIndexAsync(CancellationToken.None) is not StoreError.None and var notReady)
                 return notReady;
         }
-        if (caller.Request?.Memory is { } buffers && !await buffers.WaitForRoomAsync(options.RequestTimeout))
+        if (call.Request?.Memory is { } buffers && !await buffers.WaitForRoomAsync(options.RequestTimeout))
             return StoreError.TooManyRequests;
-        caller.Request?.Enter(RequestSteps.Reading);
+        call.Request?.Enter(RequestSteps.Reading);
         return StoreError.None;
     }
 

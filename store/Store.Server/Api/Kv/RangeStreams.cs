@@ -32,7 +32,7 @@ public sealed class RangeStreams(
     )
     {
         StoreMetrics.Ranges.Add();
-        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime);
+        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime);
         try
         {
             var error = RangeChunks.Check(request);
@@ -43,7 +43,7 @@ public sealed class RangeStreams(
             // A chunk, its rows in the connection's buffer, and what is known of those that were sorted.
             using var held = await flow.Bytes.Responses.AcquireAsync(
                 ClientConnection.Of(context.GetHttpContext()),
-                4L * options.RequestBytesMax + PinnedRange.FoundBytes(request, loop.View.KeyCount),
+                4L * options.RequestBytesMax + StreamedRange.FoundBytes(request, loop.View.KeyCount),
                 client.Ended
             );
             using var view = flow.PinnedViews.Pin(loop, context.GetHttpContext());
@@ -88,16 +88,19 @@ public sealed class RangeStreams(
         var raft = loop.Status;
         var size = chunk.KeyValueBytes;
         if (chunk.IsLast)
-            size += RangeFields.HeaderBytes(identity, revision, raft) + RangeFields.TailBytes(chunk.More, chunk.Count);
+            size +=
+                RangeEncoding.HeaderBytes(identity, revision, raft) + RangeEncoding.TailBytes(chunk.More, chunk.Count);
         writer.Advance(WriteStart(writer.GetSpan(PrefixBytes + WrapperBytesMax), size));
         if (chunk.IsLast)
             writer.Advance(
-                RangeFields.WriteHeader(writer.GetSpan(RangeFields.HeaderBytesMax), identity, revision, raft)
+                RangeEncoding.WriteHeader(writer.GetSpan(RangeEncoding.HeaderBytesMax), identity, revision, raft)
             );
-        if (!await new RangePieces(writer, flow.SendTimeout).WriteAsync(chunk.KeyValues, cancellationToken))
+        if (!await new RangeRowWriter(writer, flow.SendTimeout).WriteAsync(chunk.KeyValues, cancellationToken))
             return false;
         if (chunk.IsLast)
-            writer.Advance(RangeFields.WriteTail(writer.GetSpan(RangeFields.TailBytesMax), chunk.More, chunk.Count));
+            writer.Advance(
+                RangeEncoding.WriteTail(writer.GetSpan(RangeEncoding.TailBytesMax), chunk.More, chunk.Count)
+            );
         StoreMetrics.ClientSentBytes.Add(PrefixBytes + size);
         return await flow.SendTimeout.FlushAsync(writer, cancellationToken);
     }

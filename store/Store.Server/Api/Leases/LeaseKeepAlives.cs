@@ -24,7 +24,7 @@ public sealed class LeaseKeepAlives(
         ServerCallContext context
     )
     {
-        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime);
+        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime);
         try
         {
             while (await requestStream.MoveNext(client.Ended))

@@ -24,33 +24,33 @@ sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, FairLimiter
             UnaryMethod.Of("Lease", "LeaseLeases", LeaseLeasesRequest.Parser, ListAsync),
         ];
 
-    public ValueTask<Answer> GrantAsync(LeaseGrantRequest request, Caller caller)
+    public ValueTask<RpcResult> GrantAsync(LeaseGrantRequest request, RpcCall call)
     {
         // Chosen here and not at apply: every member must come to the same id.
         if (request.ID == 0)
             request.ID = NewId();
-        return ProposeAsync<LeaseGrantResponse>(new() { LeaseGrant = request }, caller, static r => r.Header);
+        return ProposeAsync<LeaseGrantResponse>(new() { LeaseGrant = request }, call, static r => r.Header);
     }
 
-    ValueTask<Answer> RevokeAsync(LeaseRevokeRequest request, Caller caller) =>
-        ProposeAsync<LeaseRevokeResponse>(new() { LeaseRevoke = request }, caller, static r => r.Header);
+    ValueTask<RpcResult> RevokeAsync(LeaseRevokeRequest request, RpcCall call) =>
+        ProposeAsync<LeaseRevokeResponse>(new() { LeaseRevoke = request }, call, static r => r.Header);
 
-    async ValueTask<Answer> TimeToLiveAsync(LeaseTimeToLiveRequest request, Caller caller)
+    async ValueTask<RpcResult> TimeToLiveAsync(LeaseTimeToLiveRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
-        var lease = await loop.LeaseTimeToLiveAsync(new(request.ID), caller.Aborted);
+        var lease = await loop.LeaseTimeToLiveAsync(new(request.ID), call.Aborted);
         var response = new LeaseTimeToLiveResponse { Header = Header(), ID = request.ID };
         switch (lease.Error)
         {
             case StoreError.None:
                 response.GrantedTTL = lease.GrantedSeconds;
                 response.TTL = lease.RemainingSeconds;
-                return request.Keys ? await WithKeysAsync(response, caller) : Answer.Of(response);
+                return request.Keys ? await WithKeysAsync(response, call) : RpcResult.Of(response);
             case StoreError.LeaseNotFound:
                 // Not an error to etcd's clients.
                 response.TTL = -1;
-                return Answer.Of(response);
+                return RpcResult.Of(response);
             default:
                 return lease.Error;
         }
@@ -58,20 +58,20 @@ sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, FairLimiter
 
     /// <summary>There may be millions. Nobody else waits for more than a page of them, and the client holds their
     /// memory until it has taken the answer.</summary>
-    async ValueTask<Answer> WithKeysAsync(LeaseTimeToLiveResponse response, Caller caller)
+    async ValueTask<RpcResult> WithKeysAsync(LeaseTimeToLiveResponse response, RpcCall call)
     {
         var id = new LeaseId(response.ID);
-        if (await loop.ReadIndexAsync(caller) is not StoreError.None and var notReady)
+        if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
         var cost = await loop.AskAsync(replica =>
             replica.State.FindLease(id) is { } lease ? lease.KeyCount * RowCost + 2 * lease.KeyBytes : 0
         );
         if (cost > memory.Budget)
             return StoreError.AnswerTooLarge;
-        return await caller.WithMemoryAsync(memory, cost, () => AddKeysAsync(id, response, caller));
+        return await call.WithMemoryAsync(memory, cost, () => AddKeysAsync(id, response, call));
     }
 
-    async ValueTask<Answer> AddKeysAsync(LeaseId id, LeaseTimeToLiveResponse response, Caller caller)
+    async ValueTask<RpcResult> AddKeysAsync(LeaseId id, LeaseTimeToLiveResponse response, RpcCall call)
     {
         var last = ReadOnlyMemory<byte>.Empty;
         while (true)
@@ -80,31 +80,31 @@ sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, FairLimiter
                 replica.State.FindLease(id)?.KeysBehind(last.Span, PageMax) ?? []
             );
             // The door has asked about the keys that were there before.
-            if (caller.CheckRead(loop.View.Auth, page) is not StoreError.None and var denied)
+            if (call.CheckRead(loop.View.Auth, page) is not StoreError.None and var denied)
                 return denied;
             response.Keys.Add(page.Select(key => UnsafeByteOperations.UnsafeWrap(key)));
             if (page.Count < PageMax)
-                return Answer.Of(response);
+                return RpcResult.Of(response);
             last = page[^1];
-            caller.Aborted.ThrowIfCancellationRequested();
+            call.Aborted.ThrowIfCancellationRequested();
         }
     }
 
     /// <summary>As this member knows them. etcd sorts them by expiry at the leader; elsewhere nobody knows that, and
     /// they come by id.</summary>
-    async ValueTask<Answer> ListAsync(LeaseLeasesRequest request, Caller caller)
+    async ValueTask<RpcResult> ListAsync(LeaseLeasesRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
         var cost = loop.View.LeaseCount * RowCost;
         if (cost > memory.Budget)
             return StoreError.AnswerTooLarge;
-        return await caller.WithMemoryAsync(memory, cost, async () =>
+        return await call.WithMemoryAsync(memory, cost, async () =>
         {
-            var ids = await InOrderOfExpiryAsync(caller.Aborted);
+            var ids = await InOrderOfExpiryAsync(call.Aborted);
             var response = new LeaseLeasesResponse { Header = Header() };
             response.Leases.Add(ids.Select(id => new LeaseStatus { ID = id.Value }));
-            return Answer.Of(response);
+            return RpcResult.Of(response);
         });
     }
 
@@ -130,12 +130,16 @@ sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, FairLimiter
         return [.. ids.Zip(left).OrderBy(lease => lease.Second).Select(lease => lease.First)];
     }
 
-    ValueTask<Answer> ProposeAsync<TResponse>(Command command, Caller caller, Func<TResponse, ResponseHeader> headerOf)
+    ValueTask<RpcResult> ProposeAsync<TResponse>(
+        Command command,
+        RpcCall call,
+        Func<TResponse, ResponseHeader> headerOf
+    )
         where TResponse : class, IMessage
     {
         if (loop.IsLearner)
             return new(StoreError.NotSupportedForLearner);
-        return loop.ProposeAsync(command, caller, identity, headerOf);
+        return loop.ProposeAsync(command, call, identity, headerOf);
     }
 
     ResponseHeader Header() => identity.Header(loop.View.Revision, loop.Status);

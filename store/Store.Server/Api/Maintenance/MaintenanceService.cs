@@ -33,7 +33,7 @@ sealed class MaintenanceService(
         ];
 
     /// <summary>Answers without a quorum, and on learners.</summary>
-    ValueTask<Answer> StatusAsync(StatusRequest request, Caller caller)
+    ValueTask<RpcResult> StatusAsync(StatusRequest request, RpcCall call)
     {
         var (view, raft, bytes) = (loop.View, loop.Status, size());
         var response = new StatusResponse
@@ -70,7 +70,7 @@ sealed class MaintenanceService(
             response.Errors.Add(StatusMapping.ToStatus(StoreError.StateMemoryFull).Detail);
         response.Alarms.AddRange(loop.Alarms);
         response.Errors.AddRange(response.Alarms.Select(TextOf));
-        return new(Answer.Of(response));
+        return new(RpcResult.Of(response));
     }
 
     /// <summary>As Go prints the message: without what is zero, and with a blank behind each field.</summary>
@@ -78,13 +78,13 @@ sealed class MaintenanceService(
         $"{(alarm.MemberID == 0 ? "" : $"memberID:{alarm.MemberID} ")}alarm:{alarm.Alarm.ToString().ToUpperInvariant()}"
         + " ";
 
-    async ValueTask<Answer> AlarmAsync(AlarmRequest request, Caller caller)
+    async ValueTask<RpcResult> AlarmAsync(AlarmRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
         if (request.Action == AlarmRequest.Types.AlarmAction.Get)
         {
-            if (await loop.ReadIndexAsync(caller) is not StoreError.None and var notReady)
+            if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
                 return notReady;
             var view = loop.View;
             var response = new AlarmResponse { Header = Header(view, loop.Status) };
@@ -92,10 +92,10 @@ sealed class MaintenanceService(
             response.Alarms.Add(
                 view.Cluster.Alarms.Where(a => request.Alarm == AlarmType.None || a.Alarm == request.Alarm)
             );
-            return Answer.Of(response);
+            return RpcResult.Of(response);
         }
 
-        return await loop.ProposeAsync<AlarmResponse>(new() { Alarm = request }, caller, identity, static r =>
+        return await loop.ProposeAsync<AlarmResponse>(new() { Alarm = request }, call, identity, static r =>
             r.Header ??= new()
         );
     }
@@ -104,7 +104,7 @@ sealed class MaintenanceService(
     /// The engine gives space back by itself, some time after a compaction. This asks for it now, and stops nobody
     /// meanwhile.
     /// </summary>
-    async ValueTask<Answer> DefragmentAsync(DefragmentRequest request, Caller caller)
+    async ValueTask<RpcResult> DefragmentAsync(DefragmentRequest request, RpcCall call)
     {
         var started = Stopwatch.GetTimestamp();
         StoreMetrics.DefragsRunning.Set(1);
@@ -117,33 +117,33 @@ sealed class MaintenanceService(
             StoreMetrics.DefragsRunning.Set(0);
         }
         StoreMetrics.DefragSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
-        return Answer.Of(new DefragmentResponse { Header = Header(loop.View, loop.Status) });
+        return RpcResult.Of(new DefragmentResponse { Header = Header(loop.View, loop.Status) });
     }
 
-    async ValueTask<Answer> HashAsync(HashRequest request, Caller caller)
+    async ValueTask<RpcResult> HashAsync(HashRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
         var started = Stopwatch.GetTimestamp();
         var (view, raft) = (loop.View, loop.Status);
-        var hash = await SumAsync(view, default, caller);
+        var hash = await SumAsync(view, default, call);
         StoreMetrics.HashSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return hash.Error != StoreError.None
             ? hash.Error
-            : Answer.Of(new HashResponse { Header = Header(view, raft), Hash = hash.Hash });
+            : RpcResult.Of(new HashResponse { Header = Header(view, raft), Hash = hash.Hash });
     }
 
-    async ValueTask<Answer> HashKvAsync(HashKVRequest request, Caller caller)
+    async ValueTask<RpcResult> HashKvAsync(HashKVRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
         var started = Stopwatch.GetTimestamp();
         var (view, raft) = (loop.View, loop.Status);
-        var hash = await (hashes.Find(new(request.Revision)) ?? SumAsync(view, new(request.Revision), caller));
+        var hash = await (hashes.Find(new(request.Revision)) ?? SumAsync(view, new(request.Revision), call));
         StoreMetrics.HashRevisionSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return hash.Error != StoreError.None
             ? hash.Error
-            : Answer.Of(
+            : RpcResult.Of(
                 new HashKVResponse
                 {
                     Header = Header(view, raft),
@@ -155,14 +155,14 @@ sealed class MaintenanceService(
     }
 
     /// <summary>It walks every row: not on the connection's turn, and only while the caller waits.</summary>
-    async Task<HashResult> SumAsync(StateView view, Revision revision, Caller caller)
+    async Task<HashResult> SumAsync(StateView view, Revision revision, RpcCall call)
     {
-        using var turn = await caller.TakeTurnAsync(flow.Work.Hashes, 1);
-        var gone = caller.Aborted;
+        using var turn = await call.TakeTurnAsync(flow.Work.Hashes, 1);
+        var gone = call.Aborted;
         return await Task.Run(() => view.HashKvUnlessGone(revision, () => gone.IsCancellationRequested), gone);
     }
 
-    async ValueTask<Answer> MoveLeaderAsync(MoveLeaderRequest request, Caller caller)
+    async ValueTask<RpcResult> MoveLeaderAsync(MoveLeaderRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
@@ -174,15 +174,15 @@ sealed class MaintenanceService(
             return StoreError.BadLeaderTransferee;
         if (
             target != identity.MemberId
-            && await loop.TransferLeadershipAsync(target, caller.Aborted) is not StoreError.None and var error
+            && await loop.TransferLeadershipAsync(target, call.Aborted) is not StoreError.None and var error
         )
             return error;
-        return Answer.Of(new MoveLeaderResponse { Header = Header(loop.View, loop.Status) });
+        return RpcResult.Of(new MoveLeaderResponse { Header = Header(loop.View, loop.Status) });
     }
 
     /// <summary>The response tells the cluster version as it was when the request was taken: "3.7", without the last
     /// number.</summary>
-    async ValueTask<Answer> DowngradeAsync(DowngradeRequest request, Caller caller)
+    async ValueTask<RpcResult> DowngradeAsync(DowngradeRequest request, RpcCall call)
     {
         if (loop.IsLearner)
             return StoreError.NotSupportedForLearner;
@@ -192,7 +192,7 @@ sealed class MaintenanceService(
         var target = cancel ? "" : Downgrades.Normalize(request.Version);
         if (target is null)
             return StoreError.WrongDowngradeVersionFormat;
-        if (await loop.ReadIndexAsync(caller) is not StoreError.None and var notReady)
+        if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
         var cluster = loop.View.Cluster;
         if (
@@ -204,8 +204,8 @@ sealed class MaintenanceService(
         if (request.Action != DowngradeRequest.Types.DowngradeAction.Validate)
         {
             var command = new Command { Downgrade = new() { Version = target } };
-            caller.Sign(command);
-            var reply = await loop.ProposeAsync(command, caller.Request);
+            call.Sign(command);
+            var reply = await loop.ProposeAsync(command, call.Request);
             if (reply.Error != StoreError.None)
                 return reply.Error;
             if (reply.Result!.Error != StoreError.None)
@@ -213,7 +213,7 @@ sealed class MaintenanceService(
         }
 
         var version = string.Join('.', cluster.Version.Split('.').Take(2));
-        return Answer.Of(new DowngradeResponse { Header = Header(loop.View, loop.Status), Version = version });
+        return RpcResult.Of(new DowngradeResponse { Header = Header(loop.View, loop.Status), Version = version });
     }
 
     ResponseHeader Header(StateView view, RaftStatus raft) => identity.Header(view.Revision, raft);

@@ -37,7 +37,7 @@ public sealed class SnapshotStreams(
     )
     {
         var started = Stopwatch.GetTimestamp();
-        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
+        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
         await access.RequireAsync(context, RequiredAccess.BackUp);
         try
         {

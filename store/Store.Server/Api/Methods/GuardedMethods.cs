@@ -100,20 +100,20 @@ sealed class GuardedMethods(AccessControl access, ServerOptions options)
         int requestBytesMax
     ) : UnaryMethod(inner.Path)
     {
-        public override ValueTask<Answer> CallAsync(ReadOnlySequence<byte> message, Caller caller)
+        public override ValueTask<RpcResult> CallAsync(ReadOnlySequence<byte> message, RpcCall call)
         {
             if (access.IsOff)
-                return inner.CallAsync(message, caller);
+                return inner.CallAsync(message, call);
             var guard = guardOf(message);
             return guard.IsForTheLog && message.Length > requestBytesMax
-                ? access.RefuseTooLargeAsync(caller.Http)
-                : CallGuardedAsync(guard, message.ToArray(), caller);
+                ? access.RefuseTooLargeAsync(call.Http)
+                : CallGuardedAsync(guard, message.ToArray(), call);
         }
 
         /// <summary>On a copy: the message's own memory is the connection's again while the door is waited
         /// for.</summary>
-        ValueTask<Answer> CallGuardedAsync(Guard guard, byte[] message, Caller caller) =>
-            access.PassAsync(caller.Http, guard, signed => inner.CallAsync(new(message), caller.As(signed)));
+        ValueTask<RpcResult> CallGuardedAsync(Guard guard, byte[] message, RpcCall call) =>
+            access.PassAsync(call.Http, guard, signed => inner.CallAsync(new(message), call.As(signed)));
     }
 }
 

@@ -28,7 +28,7 @@ public sealed class WatchService(
         ServerCallContext context
     )
     {
-        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime);
+        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime);
         var http = context.GetHttpContext();
         using var session = new WatchSession(
             feed,
@@ -104,7 +104,7 @@ public sealed class WatchService(
         WatchSession session,
         IAsyncStreamReader<WatchRequest> requests,
         ServerCallContext context,
-        ClientStream client
+        StreamScope client
     )
     {
         try

@@ -29,7 +29,7 @@ public sealed class BackupService(
         ServerCallContext context
     )
     {
-        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
+        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
         await access.RequireAsync(context, RequiredAccess.BackUp);
         try
         {
@@ -84,7 +84,7 @@ public sealed class BackupService(
         ServerCallContext context
     )
     {
-        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
+        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
         await access.RequireAsync(context, RequiredAccess.BackUp);
         await agents.HoldAsync(requestStream, responseStream, () => client.Authorization.IsValid, client.Ended);
     }

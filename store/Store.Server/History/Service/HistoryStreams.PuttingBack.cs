@@ -194,7 +194,7 @@ public sealed partial class HistoryStreams
         if (bearer.Error != StoreError.None)
             throw StatusMapping.ToException(bearer.Error);
         var command = new Command { Txn = txn };
-        new Caller(http, bearer.Credentials).Sign(command);
+        new RpcCall(http, bearer.Credentials).Sign(command);
         var reply = await loop.ProposeAsync(command, read.Ended);
         if (reply.Error != StoreError.None)
             throw StatusMapping.ToException(reply.Error);

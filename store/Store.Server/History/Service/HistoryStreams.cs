@@ -243,7 +243,7 @@ public sealed partial class HistoryStreams(
         Func<HistoryContext, Task> answer
     )
     {
-        using var client = ClientStream.Open(context, loop, access, leaderLoss, lifetime);
+        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime);
         try
         {
             var error = await loop.ReadIndexAsync(client.Ended);

@@ -49,7 +49,7 @@ static class ConsolePages
             http.Response.StatusCode = StatusCodes.Status304NotModified;
             return Task.CompletedTask;
         }
-        return PlainAnswer.WriteAsync(http, StatusCodes.Status200OK, page.Type, page.Content);
+        return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, page.Type, page.Content);
     }
 
     static FrozenDictionary<string, Page> Read()
@@ -73,7 +73,7 @@ static class ConsolePages
             ".html" => "text/html; charset=utf-8",
             ".css" => "text/css; charset=utf-8",
             ".js" => "text/javascript; charset=utf-8",
-            _ => PlainAnswer.Text,
+            _ => PlainResponse.Text,
         };
         return new(type, $"\"{Convert.ToHexStringLower(SHA256.HashData(content))[..16]}\"", content);
     }

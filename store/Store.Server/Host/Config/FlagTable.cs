@@ -213,7 +213,7 @@ static class FlagTable
             "Let peers come from addresses that their certificates do not name."
         ),
         Boolean(
-            UnprotectedPeers.Flag,
+            PeerSecurityCheck.Flag,
             "false",
             "Ours: authentication may be on though peers show no certificates; for peer ports that nobody else reaches."
         ),

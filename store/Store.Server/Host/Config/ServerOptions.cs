@@ -35,7 +35,7 @@ public sealed record ServerOptions
     /// <summary>Null without --require-auth.</summary>
     public AuthRequirement? AuthRequirement { get; init; }
 
-    /// <summary>See <see cref="UnprotectedPeers"/>.</summary>
+    /// <summary>See <see cref="PeerSecurityCheck"/>.</summary>
     public bool AllowsOpenPeers { get; init; }
 
     /// <inheritdoc cref="PeerUrlRewriter"/>

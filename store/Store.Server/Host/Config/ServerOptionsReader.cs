@@ -72,7 +72,7 @@ static class ServerOptionsReader
             AuthRequirement = flags.Boolean(AuthRequirement.Flag)
                 ? new(flags.Text(AuthRequirement.PasswordFlag))
                 : null,
-            AllowsOpenPeers = flags.Boolean(UnprotectedPeers.Flag),
+            AllowsOpenPeers = flags.Boolean(PeerSecurityCheck.Flag),
             PeerNamespace = flags.Text(PeerUrlRewriter.Flag),
             PeerLocalAddress = NetworkFlags.LocalAddress(flags, advertised),
             ReusesPorts = flags.Boolean("socket-reuse-port"),

@@ -31,12 +31,12 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
     public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
         http.Request.Path.Value switch
         {
-            Variables => AnswerAsync(http, PlainAnswer.Json + "; charset=utf-8", ExpvarWriter.Write(loop)),
-            Requests => AnswerAsync(http, PlainAnswer.Text, RequestsNow()),
-            "/debug/pprof" or Folder => AnswerAsync(http, PlainAnswer.Text, Contents),
-            Folder + "cmdline" => AnswerAsync(http, PlainAnswer.Text, string.Join('\0', RedactedArguments.All)),
+            Variables => AnswerAsync(http, PlainResponse.Json + "; charset=utf-8", ExpvarWriter.Write(loop)),
+            Requests => AnswerAsync(http, PlainResponse.Text, RequestsNow()),
+            "/debug/pprof" or Folder => AnswerAsync(http, PlainResponse.Text, Contents),
+            Folder + "cmdline" => AnswerAsync(http, PlainResponse.Text, string.Join('\0', RedactedArguments.All)),
             // Go's name for it: scripts ask for it to see what everybody is doing.
-            Folder + "threads" or Folder + "goroutine" => AnswerAsync(http, PlainAnswer.Text, ThreadList.Write()),
+            Folder + "threads" or Folder + "goroutine" => AnswerAsync(http, PlainResponse.Text, ThreadList.Write()),
             _ => next(http),
         };
 
@@ -75,5 +75,5 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
     }
 
     static Task AnswerAsync(HttpContext http, string contentType, string body) =>
-        PlainAnswer.WriteAsync(http, StatusCodes.Status200OK, contentType, body);
+        PlainResponse.WriteAsync(http, StatusCodes.Status200OK, contentType, body);
 }

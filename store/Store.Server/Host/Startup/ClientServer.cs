@@ -278,7 +278,7 @@ sealed class ClientServer : IAsyncDisposable
                 member.Loop.View.Auth.Enabled || options.AuthRequirement is not null;
             application.Use(audit.InvokeAsync);
         }
-        var door = new HttpDoor(
+        var door = new HttpPolicyMiddleware(
             options.Http,
             new(options.Http, options.AdvertiseClientUrls.Select(url => new Uri(url))),
             application.Services.GetRequiredService<AccessControl>()
@@ -295,7 +295,7 @@ sealed class ClientServer : IAsyncDisposable
         {
             application.Use(ConsolePages.InvokeAsync);
             application.UseWebSockets();
-            var bounds = GatewayBounds.Of(options, application.Services.GetRequiredService<FlowController>());
+            var bounds = GatewayLimits.Of(options, application.Services.GetRequiredService<FlowController>());
             application.Use(next => ServeGateway(unary, next, bounds, member.Audit));
         }
 
@@ -309,7 +309,7 @@ sealed class ClientServer : IAsyncDisposable
     }
 
     /// <summary>The same for the metrics ports, which serve nothing else.</summary>
-    static RequestDelegate Probes(HttpDoor door, HealthChecks health, ServedMember member)
+    static RequestDelegate Probes(HttpPolicyMiddleware door, HealthChecks health, ServedMember member)
     {
         RequestDelegate plain = http => ServePlainAsync(http, UnknownRequests.RefuseAsync, health, member.Loop);
         RequestDelegate probes = http => Listener.InvokeAsync(http, served => door.InvokeAsync(served, plain), door);
@@ -382,7 +382,7 @@ sealed class ClientServer : IAsyncDisposable
     static RequestDelegate ServeGateway(
         UnaryEndpoint unary,
         RequestDelegate next,
-        GatewayBounds bounds,
+        GatewayLimits bounds,
         AuditLog? audit
     )
     {

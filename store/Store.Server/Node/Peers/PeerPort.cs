@@ -137,33 +137,33 @@ sealed class PeerPort : IAsyncDisposable
             case "/members":
                 var (header, value, body) = ClusterJoin.Answer(clusterId, loop.View.Cluster);
                 http.Response.Headers[header] = value;
-                return PlainAnswer.WriteAsync(http, StatusCodes.Status200OK, PlainAnswer.Json, body);
+                return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Json, body);
             case "/version":
                 return VersionEndpoint.ServeAsync(http, loop);
             // Some probe members as etcd's do each other.
             case "/raft/probing":
                 var now = DateTime.UtcNow.ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'", CultureInfo.InvariantCulture);
-                return PlainAnswer.WriteAsync(
+                return PlainResponse.WriteAsync(
                     http,
                     StatusCodes.Status200OK,
-                    PlainAnswer.Text,
+                    PlainResponse.Text,
                     $$"""{"OK":true,"Now":"{{now}}"}""" + "\n"
                 );
             case "/downgrade/enabled":
                 var isEnabled = loop.View.Cluster.DowngradeTarget.Length > 0 ? "true" : "false";
-                return PlainAnswer.WriteAsync(http, StatusCodes.Status200OK, PlainAnswer.Text, isEnabled);
+                return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Text, isEnabled);
             case "/health":
                 return loop.Status.Leader.IsNone
-                    ? PlainAnswer.WriteAsync(
+                    ? PlainResponse.WriteAsync(
                         http,
                         StatusCodes.Status503ServiceUnavailable,
-                        PlainAnswer.Text,
+                        PlainResponse.Text,
                         HealthChecks.HealthBody("RAFT NO LEADER")
                     )
-                    : PlainAnswer.WriteAsync(
+                    : PlainResponse.WriteAsync(
                         http,
                         StatusCodes.Status200OK,
-                        PlainAnswer.Text,
+                        PlainResponse.Text,
                         HealthChecks.HealthBody(null)
                     );
             default:

@@ -32,10 +32,10 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
         var upgrade = http.Features.GetRequiredFeature<IHttpUpgradeFeature>();
         if (!upgrade.IsUpgradableRequest || PeerHandshake.Parse(name => headers[name]) is not { } hello)
         {
-            await PlainAnswer.WriteAsync(
+            await PlainResponse.WriteAsync(
                 http,
                 upgrade.IsUpgradableRequest ? StatusCodes.Status400BadRequest : StatusCodes.Status426UpgradeRequired,
-                PlainAnswer.Text,
+                PlainResponse.Text,
                 "this path is for cluster members; a proxy must pass WebSocket upgrades and all request headers\n"
             );
             return;

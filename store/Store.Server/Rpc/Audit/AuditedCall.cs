@@ -112,7 +112,7 @@ sealed class AuditedCall(AuditLog log, HttpContext http, long start)
             if (http.Features.Get<ClientCertificateName>() is { } certificate)
                 json.WriteString("certificate", limits.Shorten(certificate.CommonName));
             json.WriteString("from", $"{http.Connection.RemoteIpAddress}:{http.Connection.RemotePort}");
-            json.WriteString("via", InnerCall.Is(http) ? "gateway" : http.Request.Protocol);
+            json.WriteString("via", InProcessCall.Is(http) ? "gateway" : http.Request.Protocol);
             json.WriteString("method", limits.Shorten(http.Request.Path.Value ?? ""));
             if (message is not null)
                 AuditedRequest.Write(json, message, log.Level, limits);

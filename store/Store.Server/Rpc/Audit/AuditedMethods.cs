@@ -13,10 +13,10 @@ sealed class AuditedMethod(UnaryMethod inner) : UnaryMethod(inner.Path)
         .Single(method => $"/{method.Service.FullName}/{method.Name}" == inner.Path)
         .InputType.Parser.WithDiscardUnknownFields(true);
 
-    public override ValueTask<Answer> CallAsync(ReadOnlySequence<byte> message, Caller caller)
+    public override ValueTask<RpcResult> CallAsync(ReadOnlySequence<byte> message, RpcCall call)
     {
-        AuditedCall.Of(caller.Http)?.Take(parser.ParseFrom(message));
-        return inner.CallAsync(message, caller);
+        AuditedCall.Of(call.Http)?.Take(parser.ParseFrom(message));
+        return inner.CallAsync(message, call);
     }
 }
 

@@ -82,7 +82,7 @@ sealed class FairLimiter(FairLimits limits, TimeProvider time)
         lock (gate)
         {
             if (!queue.Cancel(node))
-                return; // The permit was granted first, and the caller will receive it.
+                return; // The permit was granted first, and the call will receive it.
             GrantWaiting();
         }
 

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace Store.Server;
 
 /// <summary>What the client sends, as messages.</summary>
-sealed class GatewayRequests(MethodDescriptor method, JsonValues values, GatewayBounds bounds)
+sealed class GatewayRequests(MethodDescriptor method, JsonValueReader values, GatewayLimits bounds)
 {
     /// <summary>Nothing at all is an empty message, if the method wants one.</summary>
     public async ValueTask<(IMessage? Request, Status? Problem)> FirstAsync(HttpContext http)
@@ -29,7 +29,7 @@ sealed class GatewayRequests(MethodDescriptor method, JsonValues values, Gateway
     }
 
     /// <summary>The first, and of a stream each further one as it comes. OK at the end, or what was wrong.</summary>
-    public async ValueTask<Status> SendAsync(InnerCall call, IMessage? first, CancellationToken cancellationToken)
+    public async ValueTask<Status> SendAsync(InProcessCall call, IMessage? first, CancellationToken cancellationToken)
     {
         for (var request = first; request is not null; )
         {

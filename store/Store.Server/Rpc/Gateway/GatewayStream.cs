@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 namespace Store.Server;
 
 /// <summary>One stream through the gateway: JSON values in, lines of JSON out.</summary>
-sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, GatewayBounds bounds)
+sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, GatewayLimits bounds)
 {
     /// <summary>A larger message takes memory of its client's until that has taken it.</summary>
     const int SmallBytes = 64 << 10;
@@ -36,7 +36,7 @@ sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, Gatewa
         if (problem is { } wrong)
             return wrong;
 
-        await using var call = InnerCall.Start(http, grpc, method);
+        await using var call = InProcessCall.Start(http, grpc, method);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         var sending = SendAsync(http, call, requests, first, ended.Token);
         while (await call.SizeAsync() is { } bytes && await PassAsync(http, call, bytes, sendLine)) { }
@@ -52,7 +52,7 @@ sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, Gatewa
     /// <summary>False when the message has broken off.</summary>
     async Task<bool> PassAsync(
         HttpContext http,
-        InnerCall call,
+        InProcessCall call,
         long bytes,
         Func<ReadOnlyMemory<byte>, Status, Task> sendLine
     )
@@ -74,7 +74,7 @@ sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, Gatewa
     /// <summary>Whoever sends nonsense ends the stream.</summary>
     static async Task<Status> SendAsync(
         HttpContext http,
-        InnerCall call,
+        InProcessCall call,
         GatewayRequests requests,
         IMessage? first,
         CancellationToken ended

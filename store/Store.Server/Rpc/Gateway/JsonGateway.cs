@@ -10,10 +10,10 @@ namespace Store.Server;
 /// <summary>
 /// etcd's JSON gateway: POST a request as JSON to `/v3/...`, get the response as JSON; of a stream, a
 /// line for each. Patroni, APISIX and shell scripts know nothing else. A call goes into the gRPC endpoint of this
-/// process (<see cref="InnerCall"/>), not over a socket as in etcd.
+/// process (<see cref="InProcessCall"/>), not over a socket as in etcd.
 /// </summary>
 /// <param name="grpc">Serves a gRPC call.</param>
-sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
+sealed class JsonGateway(RequestDelegate grpc, GatewayLimits bounds)
 {
     /// <summary>Responses above this size are never held whole.</summary>
     const int WholeBytesMax = 1 << 20;
@@ -52,7 +52,7 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
         if (GatewayRoutes.Find(http.Request.Path.Value!) is not { } method)
             return RefuseAsync(http, new(StatusCode.NotFound, "Not Found"));
         if (http.WebSockets.IsWebSocketRequest && method.IsServerStreaming)
-            return GatewaySocket.ServeAsync(http, new(grpc, method, bounds));
+            return GatewayWebSocket.ServeAsync(http, new(grpc, method, bounds));
         if (!HttpMethods.IsPost(http.Request.Method))
             return RefuseAsync(http, new(StatusCode.Unimplemented, "Method Not Allowed"));
         return method.IsServerStreaming ? StreamAsync(http, method) : CallAsync(http, method);
@@ -69,7 +69,7 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayBounds bounds)
             return;
         }
 
-        await using var call = InnerCall.Start(http, grpc, method);
+        await using var call = InProcessCall.Start(http, grpc, method);
         await requests.SendAsync(call, request, http.RequestAborted);
         var measured = await call.SizeAsync();
         using var held = await HoldAsync(http, measured);

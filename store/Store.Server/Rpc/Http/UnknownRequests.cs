@@ -15,7 +15,7 @@ static class UnknownRequests
     }
 
     public static Task RefusePathAsync(HttpContext http) =>
-        PlainAnswer.WriteAsync(http, StatusCodes.Status404NotFound, PlainAnswer.Text, "404 page not found\n");
+        PlainResponse.WriteAsync(http, StatusCodes.Status404NotFound, PlainResponse.Text, "404 page not found\n");
 
     public static void RefuseMethod(HttpContext http)
     {

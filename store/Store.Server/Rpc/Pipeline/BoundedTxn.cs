@@ -15,14 +15,14 @@ sealed class BoundedTxn(UnaryMethod inner, int operationsMax) : UnaryMethod(inne
     /// <summary>So many are covered by what every call is charged.</summary>
     const int FreeParts = 8;
 
-    public override ValueTask<Answer> CallAsync(ReadOnlySequence<byte> message, Caller caller)
+    public override ValueTask<RpcResult> CallAsync(ReadOnlySequence<byte> message, RpcCall call)
     {
         var most = TxnOperationCount.Most(operationsMax);
         var parts = TxnOperationCount.Count(message, most);
         if (parts > most)
             return new(StoreError.TooManyOperations);
-        return parts > FreeParts && caller.Request?.TryHold(parts * PartBytes) == false
+        return parts > FreeParts && call.Request?.TryHold(parts * PartBytes) == false
             ? new(StoreError.TooManyRequests)
-            : inner.CallAsync(message, caller);
+            : inner.CallAsync(message, call);
     }
 }

@@ -42,11 +42,11 @@ static class LoopQueries
         public bool IsCorrupt => loop.Condition != StateCondition.Healthy || loop.View.Cluster.IsCorrupt;
 
         /// <summary>The same for a caller, whose request tells what it waits for.</summary>
-        public async ValueTask<StoreError> ReadIndexAsync(Caller caller)
+        public async ValueTask<StoreError> ReadIndexAsync(RpcCall call)
         {
-            caller.Request?.Enter(RequestSteps.Leader);
-            var error = await loop.ReadIndexAsync(caller.Aborted);
-            caller.Request?.Enter(RequestSteps.Working);
+            call.Request?.Enter(RequestSteps.Leader);
+            var error = await loop.ReadIndexAsync(call.Aborted);
+            call.Request?.Enter(RequestSteps.Working);
             return error;
         }
     }

@@ -67,7 +67,7 @@ sealed class StreamFaults(ReplicaLoop loop, ILoggerFactory logging) : Intercepto
     }
 
     /// <summary>With the prefix, as those of unary calls are counted.</summary>
-    static int BytesOf(object message) => RequestFrame.PrefixBytes + ((IMessage)message).CalculateSize();
+    static int BytesOf(object message) => GrpcFrame.PrefixBytes + ((IMessage)message).CalculateSize();
 
     sealed class CountedRequests<T>(IAsyncStreamReader<T> requests, GrpcMetrics? metrics) : IAsyncStreamReader<T>
         where T : class

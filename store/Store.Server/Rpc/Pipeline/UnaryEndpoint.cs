@@ -27,7 +27,7 @@ sealed class UnaryEndpoint(
     ReplicaLoop loop,
     FlowController flow,
     RunningRequests running,
-    SlowRequests slow,
+    SlowRequestLog slow,
     ILogger logger
 )
 {
@@ -36,7 +36,7 @@ sealed class UnaryEndpoint(
 
     /// <summary>That the client takes a shorter answer is not waited for. Its turn would be held meanwhile, and what
     /// the client says of its room may stand behind its other requests (<see cref="BackpressureReader"/>).</summary>
-    const int ShortAnswerBytes = RangePieces.FlushBytes;
+    const int ShortAnswerBytes = RangeRowWriter.FlushBytes;
 
     const string ContentType = "application/grpc";
     const string StatusName = "grpc-status",
@@ -170,7 +170,7 @@ sealed class UnaryEndpoint(
     /// turn once it is there: who never ends a request would else keep out all others of the same name.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    async ValueTask<(Answer Answer, Status? Problem)> CallAsync(
+    async ValueTask<(RpcResult RpcResult, Status? Problem)> CallAsync(
         HttpContext http,
         UnaryMethod method,
         RunningRequest request
@@ -188,9 +188,9 @@ sealed class UnaryEndpoint(
                     read = await reader.ReadAsync(arrival.Late);
                 }
                 var buffer = read.Buffer;
-                if (RequestFrame.TryRead(buffer, messageBytesMax, out var message, out var compressed, out var problem))
+                if (GrpcFrame.TryRead(buffer, messageBytesMax, out var message, out var compressed, out var problem))
                 {
-                    ValueTask<Answer> call = default;
+                    ValueTask<RpcResult> call = default;
                     StoreMetrics.ClientReceivedBytes.Add(buffer.Length);
                     if (compressed && problem is null)
                     {
@@ -220,8 +220,8 @@ sealed class UnaryEndpoint(
                     return problem is null ? (await call, null) : (default, problem);
                 }
 
-                if (buffer.Length >= RequestFrame.PrefixBytes)
-                    request.MessageBytes = RequestFrame.MessageBytes(buffer);
+                if (buffer.Length >= GrpcFrame.PrefixBytes)
+                    request.MessageBytes = GrpcFrame.MessageBytes(buffer);
                 // Everything counts as looked at, each time. If less were than the last time, Kestrel would take the
                 // difference out of the connection's window. It would then end the connection of a client that uses the
                 // whole window that it was given.
@@ -251,16 +251,16 @@ sealed class UnaryEndpoint(
         if (http.Request.Headers["grpc-encoding"] != "gzip")
         {
             http.Response.Headers["grpc-accept-encoding"] = "identity,gzip";
-            return (default, RequestFrame.UnknownPacking(http.Request.Headers["grpc-encoding"].ToString()));
+            return (default, GrpcFrame.UnknownPacking(http.Request.Headers["grpc-encoding"].ToString()));
         }
 
-        var bytesMax = Math.Min(messageBytesMax, RequestFrame.GrowthMax * message.Length);
+        var bytesMax = Math.Min(messageBytesMax, GrpcFrame.GrowthMax * message.Length);
         await arrival.HoldAsync(flow.Bytes.Requests, request, bytesMax);
         try
         {
-            return RequestFrame.Decompress(message, messageBytesMax) is { } plain
+            return GrpcFrame.Decompress(message, messageBytesMax) is { } plain
                 ? (new(plain), null)
-                : (default, RequestFrame.TooLarge(messageBytesMax + 1L, messageBytesMax));
+                : (default, GrpcFrame.TooLarge(messageBytesMax + 1L, messageBytesMax));
         }
         catch (InvalidDataException exception)
         {
@@ -347,7 +347,7 @@ sealed class UnaryEndpoint(
         UnaryMethod method,
         ReadOnlySequence<byte> message,
         RunningRequest request,
-        out ValueTask<Answer> call
+        out ValueTask<RpcResult> call
     )
     {
         call = default;
@@ -369,7 +369,7 @@ sealed class UnaryEndpoint(
     static Status Illegible(Exception exception) =>
         new(StatusCode.Internal, "grpc: error unmarshalling request: " + exception.Message);
 
-    async ValueTask<StatusCode> WriteAsync(HttpContext http, Answer answer, RunningRequest request)
+    async ValueTask<StatusCode> WriteAsync(HttpContext http, RpcResult answer, RunningRequest request)
     {
         var size = answer.SizeBytes;
         request.AnswerBytes = size;
@@ -389,17 +389,17 @@ sealed class UnaryEndpoint(
         await answer.WriteAsync(writer, flow.SendTimeout);
         if (size > ShortAnswerBytes)
             await flow.SendTimeout.FlushAsync(writer);
-        StoreMetrics.ClientSentBytes.Add(size + RequestFrame.PrefixBytes);
+        StoreMetrics.ClientSentBytes.Add(size + GrpcFrame.PrefixBytes);
         http.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers[StatusName] = "0";
         return StatusCode.OK;
     }
 
     static void WritePrefix(System.IO.Pipelines.PipeWriter writer, uint length)
     {
-        var prefix = writer.GetSpan(RequestFrame.PrefixBytes);
+        var prefix = writer.GetSpan(GrpcFrame.PrefixBytes);
         prefix[0] = 0;
         BinaryPrimitives.WriteUInt32BigEndian(prefix[1..], length);
-        writer.Advance(RequestFrame.PrefixBytes);
+        writer.Advance(GrpcFrame.PrefixBytes);
     }
 
     /// <summary>grpc-message is UTF-8 with everything outside printable ASCII percent-encoded, and '%'

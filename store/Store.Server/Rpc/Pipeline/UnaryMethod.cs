@@ -25,13 +25,13 @@ abstract class UnaryMethod(string path)
 
     /// <summary>The message is read before the first await: its memory may be reused when this returns.</summary>
     /// <exception cref="InvalidProtocolBufferException">The bytes are no such message.</exception>
-    public abstract ValueTask<Answer> CallAsync(ReadOnlySequence<byte> message, Caller caller);
+    public abstract ValueTask<RpcResult> CallAsync(ReadOnlySequence<byte> message, RpcCall call);
 
     public static UnaryMethod Of<TRequest>(
         string service,
         string name,
         MessageParser<TRequest> parser,
-        Func<TRequest, Caller, ValueTask<Answer>> handler
+        Func<TRequest, RpcCall, ValueTask<RpcResult>> handler
     )
         where TRequest : IMessage<TRequest> => At($"/etcdserverpb.{service}/{name}", parser, handler);
 
@@ -39,7 +39,7 @@ abstract class UnaryMethod(string path)
     public static UnaryMethod At<TRequest>(
         string path,
         MessageParser<TRequest> parser,
-        Func<TRequest, Caller, ValueTask<Answer>> handler
+        Func<TRequest, RpcCall, ValueTask<RpcResult>> handler
     )
         where TRequest : IMessage<TRequest> =>
         // Fields that nobody knows would be kept, and take thirty times their length.
@@ -49,23 +49,24 @@ abstract class UnaryMethod(string path)
     public static UnaryMethod Of(
         string service,
         string name,
-        Func<ReadOnlySequence<byte>, Caller, ValueTask<Answer>> handler
+        Func<ReadOnlySequence<byte>, RpcCall, ValueTask<RpcResult>> handler
     ) => new Raw($"/etcdserverpb.{service}/{name}", handler);
 
-    sealed class Raw(string path, Func<ReadOnlySequence<byte>, Caller, ValueTask<Answer>> handler) : UnaryMethod(path)
+    sealed class Raw(string path, Func<ReadOnlySequence<byte>, RpcCall, ValueTask<RpcResult>> handler)
+        : UnaryMethod(path)
     {
-        public override ValueTask<Answer> CallAsync(ReadOnlySequence<byte> message, Caller caller) =>
-            handler(message, caller);
+        public override ValueTask<RpcResult> CallAsync(ReadOnlySequence<byte> message, RpcCall call) =>
+            handler(message, call);
     }
 
     sealed class Typed<TRequest>(
         string path,
         MessageParser<TRequest> parser,
-        Func<TRequest, Caller, ValueTask<Answer>> handler
+        Func<TRequest, RpcCall, ValueTask<RpcResult>> handler
     ) : UnaryMethod(path)
         where TRequest : IMessage<TRequest>
     {
-        public override ValueTask<Answer> CallAsync(ReadOnlySequence<byte> message, Caller caller) =>
-            handler(parser.ParseFrom(message), caller);
+        public override ValueTask<RpcResult> CallAsync(ReadOnlySequence<byte> message, RpcCall call) =>
+            handler(parser.ParseFrom(message), call);
     }
 }

@@ -61,7 +61,7 @@ static class MetricsEndpoint
 
             var body = await page.GetAsync(http.RequestAborted);
             Served.Add();
-            await PlainAnswer.WriteAsync(http, StatusCodes.Status200OK, ContentType, body);
+            await PlainResponse.WriteAsync(http, StatusCodes.Status200OK, ContentType, body);
         }
         finally
         {

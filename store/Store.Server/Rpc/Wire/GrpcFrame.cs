@@ -7,7 +7,7 @@ namespace Store.Server;
 
 /// <summary>A message as it comes over HTTP/2: a byte that says whether it is compressed, four of length, the message
 /// (gRPC over HTTP/2, wire format).</summary>
-static class RequestFrame
+static class GrpcFrame
 {
     public const int PrefixBytes = 5;
 

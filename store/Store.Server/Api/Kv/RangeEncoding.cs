@@ -6,7 +6,7 @@ namespace Store.Server;
 
 /// <summary>The fields of etcdserverpb.RangeResponse by hand: its rows stand in memory as they go on the
 /// wire.</summary>
-static class RangeFields
+static class RangeEncoding
 {
     // Field number and wire type of etcdserverpb.RangeResponse and ResponseHeader.
     const byte HeaderTag = 1 << 3 | 2,

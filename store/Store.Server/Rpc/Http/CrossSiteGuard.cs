@@ -14,7 +14,7 @@ namespace Store.Server;
 /// request to localhost:2379: the browser calls that cross-site. (2) It has its own name lead to 127.0.0.1 and sends
 /// the request there: now the site is the same, but the store has never been called evil.example.
 /// </remarks>
-sealed class BrowserGuard(HttpOptions options, IEnumerable<Uri> ownUrls)
+sealed class CrossSiteGuard(HttpOptions options, IEnumerable<Uri> ownUrls)
 {
     const string Site = "Sec-Fetch-Site";
 

@@ -9,7 +9,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>JSON that comes in however it likes, before anybody has logged in (row S4).</summary>
-public class JsonValuesTests
+public class JsonValueReaderTests
 {
     static readonly JsonLimits Limits = new(8 << 20, TimeSpan.FromSeconds(30));
 
@@ -19,7 +19,7 @@ public class JsonValuesTests
     public async Task Sends_4_MB_and_then_one_byte_at_a_time()
     {
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
-        var next = new JsonValues(pipe.Reader, Limits, TimeProvider.System).NextAsync(Token);
+        var next = new JsonValueReader(pipe.Reader, Limits, TimeProvider.System).NextAsync(Token);
         await pipe.Writer.WriteAsync(Encoding.ASCII.GetBytes("{\"key\":\"" + new string('a', 4_000_000)), Token);
         var started = Stopwatch.GetTimestamp();
         // Parsed anew from its beginning, each of these bytes would take milliseconds.
@@ -41,7 +41,7 @@ public class JsonValuesTests
         await pipe.Writer.WriteAsync((byte[])[.. "{\"key\":\""u8, 0xff, 0xfe, .. "\"}"u8], Token);
         await pipe.Writer.CompleteAsync();
         var refusal = await Assert.ThrowsAsync<FormatException>(async () =>
-            await new JsonValues(pipe.Reader, Limits, TimeProvider.System).NextAsync(Token)
+            await new JsonValueReader(pipe.Reader, Limits, TimeProvider.System).NextAsync(Token)
         );
         Assert.Contains("invalid UTF-8", refusal.Message, StringComparison.Ordinal);
     }
@@ -65,7 +65,7 @@ public class JsonValuesTests
         foreach (var size in new[] { 1, 2, 7, text.Length })
         {
             var pipe = new Pipe();
-            var values = new JsonValues(pipe.Reader, Limits, TimeProvider.System);
+            var values = new JsonValueReader(pipe.Reader, Limits, TimeProvider.System);
             var reading = ReadAllAsync(values);
             foreach (var piece in Encoding.ASCII.GetBytes(text).Chunk(size))
             {
@@ -85,7 +85,7 @@ public class JsonValuesTests
     {
         var pipe = new Pipe();
         await pipe.Writer.WriteAsync(Encoding.ASCII.GetBytes(text), Token);
-        var values = new JsonValues(pipe.Reader, Limits, TimeProvider.System);
+        var values = new JsonValueReader(pipe.Reader, Limits, TimeProvider.System);
         await Assert.ThrowsAsync<FormatException>(async () => await values.NextAsync(Token));
     }
 
@@ -94,7 +94,7 @@ public class JsonValuesTests
     {
         var time = new FakeTimeProvider();
         var pipe = new Pipe();
-        var values = new JsonValues(pipe.Reader, Limits, time);
+        var values = new JsonValueReader(pipe.Reader, Limits, time);
         var first = values.NextAsync(Token).AsTask();
         await pipe.Writer.WriteAsync("{}"u8.ToArray(), Token);
         (await first)!.Dispose();
@@ -112,7 +112,7 @@ public class JsonValuesTests
         await Assert.ThrowsAsync<TimeoutException>(() => second);
     }
 
-    static async Task<List<string>> ReadAllAsync(JsonValues values)
+    static async Task<List<string>> ReadAllAsync(JsonValueReader values)
     {
         var all = new List<string>();
         while (await values.NextAsync(Token) is { } value)

@@ -5,7 +5,7 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>What all long streams have in common: who may open one, and what ends it besides its client.</summary>
-sealed class ClientStream : IDisposable
+sealed class StreamScope : IDisposable
 {
     readonly ServerCallContext context;
     readonly CancellationToken stopping;
@@ -13,7 +13,7 @@ sealed class ClientStream : IDisposable
     readonly CancellationToken distrusted;
     readonly CancellationTokenSource ended;
 
-    ClientStream(
+    StreamScope(
         ServerCallContext context,
         StreamAuthorization authorization,
         CancellationToken stopping,
@@ -38,7 +38,7 @@ sealed class ClientStream : IDisposable
 
     /// <summary>A client that asks for a leader ("hasleader") is refused without one; a learner serves no streams but
     /// snapshots, and none comes from a member whose state is wrong.</summary>
-    public static ClientStream Open(
+    public static StreamScope Open(
         ServerCallContext context,
         ReplicaLoop loop,
         AccessControl access,

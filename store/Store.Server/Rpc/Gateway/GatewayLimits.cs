@@ -8,15 +8,15 @@ namespace Store.Server;
 /// <param name="MessageBytes">As gRPC bounds it; in JSON, where bytes are base64, a request may be twice as
 /// long.</param>
 /// <param name="Parts">Elements of all its arrays.</param>
-sealed record GatewayBounds(int MessageBytes, long Parts, FlowController Flow)
+sealed record GatewayLimits(int MessageBytes, long Parts, FlowController Flow)
 {
     static readonly TimeSpan ArrivalTimeMax = TimeSpan.FromSeconds(30);
 
-    public static GatewayBounds Of(ServerOptions options, FlowController flow) =>
+    public static GatewayLimits Of(ServerOptions options, FlowController flow) =>
         new(options.MessageBytesMax, TxnOperationCount.Most(options.TxnOperationsMax), flow);
 
     /// <summary>What the client sends.</summary>
-    public JsonValues ValuesOf(HttpContext http, PipeReader body)
+    public JsonValueReader ValuesOf(HttpContext http, PipeReader body)
     {
         var bytesMax = Math.Min(2L * MessageBytes, http.Request.ContentLength ?? long.MaxValue);
         return new(body, new(bytesMax, ArrivalTimeMax), TimeProvider.System) { Turns = Flow.Bytes.Requests.For(http) };

@@ -76,7 +76,11 @@ public sealed class AccessControl
 
     /// <summary>Lets the call in, with who asks, or answers why not. What was read outside the log counts only when
     /// users and roles are still the same afterwards.</summary>
-    internal async ValueTask<Answer> PassAsync(HttpContext http, Guard guard, Func<Caller, ValueTask<Answer>> call)
+    internal async ValueTask<RpcResult> PassAsync(
+        HttpContext http,
+        Guard guard,
+        Func<RpcCall, ValueTask<RpcResult>> call
+    )
     {
         var bearer = await (
             guard.ReadsToken && guard.Required.Kind == AccessKind.Open && !IsOff
@@ -94,7 +98,7 @@ public sealed class AccessControl
 
     /// <summary>No log takes such a request, whoever asks, and whether they may is not looked at, as in etcd; but a
     /// token that nobody was given is refused before.</summary>
-    internal async ValueTask<Answer> RefuseTooLargeAsync(HttpContext http) =>
+    internal async ValueTask<RpcResult> RefuseTooLargeAsync(HttpContext http) =>
         await IdentifyAsync(http) is { Error: not StoreError.None and var error } ? error : StoreError.RequestTooLarge;
 
     /// <summary>For streams, which can only end with an exception.</summary>

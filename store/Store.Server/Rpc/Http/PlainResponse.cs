@@ -9,7 +9,7 @@ namespace Store.Server;
 /// Answers of plain HTTP that are known as a whole. They say how long they are: of a chunked one a Go client that gives
 /// up its context once it has the headers loses the body.
 /// </summary>
-static class PlainAnswer
+static class PlainResponse
 {
     public const string Text = "text/plain; charset=utf-8",
         Json = "application/json";

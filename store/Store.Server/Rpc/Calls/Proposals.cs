@@ -7,26 +7,26 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>Answers to what goes through the log: what came of it, under a header that says who answers.</summary>
-static class ProposedAnswers
+static class Proposals
 {
     extension(ReplicaLoop loop)
     {
         /// <summary>Proposes in the caller's name. Not cancelled with the call: what is proposed may be applied anyway,
         /// and the wait is bounded by the request timeout.</summary>
-        public ValueTask<Answer> ProposeAsync<TResponse>(
+        public ValueTask<RpcResult> ProposeAsync<TResponse>(
             Command command,
-            Caller caller,
+            RpcCall call,
             MemberIdentity identity,
             Func<TResponse, ResponseHeader> headerOf
         )
             where TResponse : class, IMessage
         {
-            caller.Sign(command);
-            return loop.AnswerAsync(loop.ProposeAsync(command, caller.Request), identity, headerOf);
+            call.Sign(command);
+            return loop.AnswerAsync(loop.ProposeAsync(command, call.Request), identity, headerOf);
         }
 
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-        public async ValueTask<Answer> AnswerAsync<TResponse>(
+        public async ValueTask<RpcResult> AnswerAsync<TResponse>(
             Task<Reply> proposed,
             MemberIdentity identity,
             Func<TResponse, ResponseHeader> headerOf
@@ -40,7 +40,7 @@ static class ProposedAnswers
                 return reply.Result.Error;
             var response = (TResponse)reply.Result.Response!;
             identity.Stamp(headerOf(response), loop.Status);
-            return Answer.Of(response);
+            return RpcResult.Of(response);
         }
     }
 }

@@ -14,7 +14,7 @@ readonly record struct JsonLimits(long Bytes, TimeSpan Time);
 /// JSON values, one after the other, as a client sends them; each is read when it is there, and no further. The cost is
 /// linear in the bytes, in however small pieces they come.
 /// </summary>
-sealed class JsonValues(PipeReader body, JsonLimits limits, TimeProvider time) : IDisposable
+sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProvider time) : IDisposable
 {
     static readonly JsonReaderOptions Options = new() { AllowMultipleValues = true };
 
@@ -140,7 +140,7 @@ sealed class JsonValues(PipeReader body, JsonLimits limits, TimeProvider time) :
     /// <summary>How much of the value that is on its way was looked at.</summary>
     struct Progress
     {
-        JsonEnd end;
+        JsonValueScanner end;
         long parsedAt;
 
         public long Seen { get; private set; }

@@ -8,24 +8,25 @@ namespace Store.Server;
 /// Rows that are at hand: small ranges, sorted and filtered ones. They are copied once, from the engine's memory into
 /// the response buffer, in pieces that wait for the client.
 /// </summary>
-sealed class CollectedRange : RangeAnswer
+sealed class BufferedRange : EncodedResponse
 {
     readonly MemberIdentity identity;
     readonly RangeResult result;
     readonly RaftStatus raft;
     FairLimiter.Permit lease;
 
-    public CollectedRange(MemberIdentity identity, RangeResult result, RaftStatus raft, FairLimiter.Permit lease)
+    public BufferedRange(MemberIdentity identity, RangeResult result, RaftStatus raft, FairLimiter.Permit lease)
     {
         this.identity = identity;
         this.result = result;
         this.raft = raft;
         this.lease = lease;
         SizeBytes =
-            RangeFields.HeaderBytes(identity, result.Revision, raft) + RangeFields.TailBytes(result.More, result.Count);
+            RangeEncoding.HeaderBytes(identity, result.Revision, raft)
+            + RangeEncoding.TailBytes(result.More, result.Count);
         var rows = result.KeyValues;
         for (var i = 0; i < rows.Count; i++)
-            SizeBytes += RangeFields.RowBytes(rows[i].Length);
+            SizeBytes += RangeEncoding.RowBytes(rows[i].Length);
     }
 
     public override void Release()
@@ -36,14 +37,14 @@ sealed class CollectedRange : RangeAnswer
 
     public override ValueTask WriteAsync(PipeWriter writer, SendTimeout sendTimeout)
     {
-        if (SizeBytes > RangePieces.FlushBytes)
+        if (SizeBytes > RangeRowWriter.FlushBytes)
             return WriteInPiecesAsync(writer, sendTimeout);
         var span = writer.GetSpan((int)SizeBytes);
-        var at = RangeFields.WriteHeader(span, identity, result.Revision, raft);
+        var at = RangeEncoding.WriteHeader(span, identity, result.Revision, raft);
         var rows = result.KeyValues;
         for (var i = 0; i < rows.Count; i++)
-            at += RangeFields.WriteRow(span[at..], rows[i].Span);
-        at += RangeFields.WriteTail(span[at..], result.More, result.Count);
+            at += RangeEncoding.WriteRow(span[at..], rows[i].Span);
+        at += RangeEncoding.WriteTail(span[at..], result.More, result.Count);
         writer.Advance(at);
         return default;
     }
@@ -51,10 +52,10 @@ sealed class CollectedRange : RangeAnswer
     async ValueTask WriteInPiecesAsync(PipeWriter writer, SendTimeout sendTimeout)
     {
         writer.Advance(
-            RangeFields.WriteHeader(writer.GetSpan(RangeFields.HeaderBytesMax), identity, result.Revision, raft)
+            RangeEncoding.WriteHeader(writer.GetSpan(RangeEncoding.HeaderBytesMax), identity, result.Revision, raft)
         );
-        if (!await new RangePieces(writer, sendTimeout).WriteAsync(result.KeyValues, CancellationToken.None))
+        if (!await new RangeRowWriter(writer, sendTimeout).WriteAsync(result.KeyValues, CancellationToken.None))
             return;
-        writer.Advance(RangeFields.WriteTail(writer.GetSpan(RangeFields.TailBytesMax), result.More, result.Count));
+        writer.Advance(RangeEncoding.WriteTail(writer.GetSpan(RangeEncoding.TailBytesMax), result.More, result.Count));
     }
 }

@@ -115,7 +115,7 @@ sealed class Listener
 
     /// <summary>The first middleware of the client side.</summary>
     /// <param name="door">Has a word on every path of plain HTTP, also on those that are not there.</param>
-    public static Task InvokeAsync(HttpContext http, RequestDelegate next, HttpDoor door)
+    public static Task InvokeAsync(HttpContext http, RequestDelegate next, HttpPolicyMiddleware door)
     {
         var visitor = http.Features.Get<Visitor>();
         if (visitor is null || !visitor.Listener.Serves(http.Request))
@@ -128,7 +128,7 @@ sealed class Listener
             : visitor.Use.ServeAsync(http, next);
     }
 
-    static Task ServeToRootAsync(HttpContext http, RequestDelegate next, HttpDoor door, Visitor visitor) =>
+    static Task ServeToRootAsync(HttpContext http, RequestDelegate next, HttpPolicyMiddleware door, Visitor visitor) =>
         visitor.Use.ServeAsync(http, served => door.RequireRootAsync(served, next));
 
     /// <summary>
@@ -151,7 +151,7 @@ sealed class Listener
             || Folders.Any(folder => path.StartsWith(folder, StringComparison.Ordinal) && Paths.Contains(folder[..^1]));
     }
 
-    static Task RefuseAsync(HttpContext http, Listener? listener, HttpDoor door)
+    static Task RefuseAsync(HttpContext http, Listener? listener, HttpPolicyMiddleware door)
     {
         if (UnaryEndpoint.IsGrpc(http.Request))
         {
@@ -167,10 +167,10 @@ sealed class Listener
 
         if (listener != GrpcClients)
             return door.InvokeAsync(http, UnknownRequests.RefusePathAsync);
-        return PlainAnswer.WriteAsync(
+        return PlainResponse.WriteAsync(
             http,
             StatusCodes.Status404NotFound,
-            PlainAnswer.Text,
+            PlainResponse.Text,
             $"only gRPC is served here; see --{HttpClients.Flag}\n"
         );
     }

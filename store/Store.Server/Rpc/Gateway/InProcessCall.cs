@@ -13,7 +13,7 @@ namespace Store.Server;
 /// One gRPC call inside this process: the endpoint of real calls, with its checks and counts, on a request made by hand
 /// whose bodies are two pipes. So the gateway has no second way to a service, and none that another check could miss.
 /// </summary>
-sealed class InnerCall
+sealed class InProcessCall
     : IHttpResponseBodyFeature,
         IRequestBodyPipeFeature,
         IHttpResponseTrailersFeature,
@@ -32,7 +32,7 @@ sealed class InnerCall
     readonly Pipe responses = new(new PipeOptions(useSynchronizationContext: false));
     readonly Task running;
 
-    InnerCall(HttpContext outer, RequestDelegate grpc, MethodDescriptor method)
+    InProcessCall(HttpContext outer, RequestDelegate grpc, MethodDescriptor method)
     {
         this.method = method;
         aborted = CancellationTokenSource.CreateLinkedTokenSource(outer.RequestAborted);
@@ -43,10 +43,10 @@ sealed class InnerCall
         running = RunAsync(grpc);
     }
 
-    public static InnerCall Start(HttpContext outer, RequestDelegate grpc, MethodDescriptor method) =>
+    public static InProcessCall Start(HttpContext outer, RequestDelegate grpc, MethodDescriptor method) =>
         new(outer, grpc, method);
 
-    public static bool Is(HttpContext http) => http.Features.Get<IHttpResponseBodyFeature>() is InnerCall;
+    public static bool Is(HttpContext http) => http.Features.Get<IHttpResponseBodyFeature>() is InProcessCall;
 
     /// <summary>Sends one message.</summary>
     public async ValueTask WriteAsync(IMessage request)

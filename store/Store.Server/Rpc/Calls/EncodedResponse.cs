@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 namespace Store.Server;
 
 /// <summary>A RangeResponse written by hand, row by row, with what is held for it until it is on its way.</summary>
-abstract class RangeAnswer
+abstract class EncodedResponse
 {
     public long SizeBytes { get; protected init; }
 

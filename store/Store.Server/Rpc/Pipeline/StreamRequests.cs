@@ -106,7 +106,7 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         }
 
         // Behind the gateway the connection's own request counts already.
-        var use = InnerCall.Is(http) ? null : http.Features.Get<ClientConnection>()?.Use;
+        var use = InProcessCall.Is(http) ? null : http.Features.Get<ClientConnection>()?.Use;
         use?.Begin();
         using var ending = new CancellationTokenSource();
         var requests = new StreamRequests(http, method, isOpen, messageBytesMax, flow, ending.Token);
@@ -209,7 +209,7 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         var read = await inner.ReadAsync(late.Token);
         for (var needed = -1L; !IsEnough(read); read = await inner.ReadAsync(late.Token))
         {
-            long length = read.Buffer.Length < RequestFrame.PrefixBytes ? 0 : RequestFrame.MessageBytes(read.Buffer);
+            long length = read.Buffer.Length < GrpcFrame.PrefixBytes ? 0 : GrpcFrame.MessageBytes(read.Buffer);
             // All of it counts as looked at, each time: see UnaryEndpoint.
             inner.AdvanceTo(read.Buffer.Start, read.Buffer.End);
             if (length > needed)
@@ -217,11 +217,11 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         }
         if (
             read.IsCanceled
-            || !RequestFrame.TryRead(read.Buffer, messageBytesMax, out var content, out var isPacked, out var problem)
+            || !GrpcFrame.TryRead(read.Buffer, messageBytesMax, out var content, out var isPacked, out var problem)
         )
             return read;
 
-        var end = read.Buffer.GetPosition(RequestFrame.PrefixBytes + content.Length);
+        var end = read.Buffer.GetPosition(GrpcFrame.PrefixBytes + content.Length);
         try
         {
             if (problem is { } status)
@@ -251,25 +251,25 @@ sealed class StreamRequests : PipeReader, IRequestBodyPipeFeature
         read.IsCanceled
         || read.IsCompleted
         || read.Buffer.IsEmpty
-        || RequestFrame.TryRead(read.Buffer, messageBytesMax, out _, out _, out _);
+        || GrpcFrame.TryRead(read.Buffer, messageBytesMax, out _, out _, out _);
 
     async ValueTask<ReadOnlySequence<byte>> UnpackAsync(ReadOnlySequence<byte> packed, CancellationTokenSource late)
     {
         var encoding = http.Request.Headers["grpc-encoding"].ToString();
         if (encoding != "gzip")
-            throw new RpcException(RequestFrame.UnknownPacking(encoding));
-        await HoldAsync(Math.Min(messageBytesMax, RequestFrame.GrowthMax * packed.Length), late);
-        return RequestFrame.Decompress(packed, messageBytesMax) is { } plain
+            throw new RpcException(GrpcFrame.UnknownPacking(encoding));
+        await HoldAsync(Math.Min(messageBytesMax, GrpcFrame.GrowthMax * packed.Length), late);
+        return GrpcFrame.Decompress(packed, messageBytesMax) is { } plain
             ? new ReadOnlySequence<byte>(plain)
-            : throw new RpcException(RequestFrame.TooLarge(messageBytesMax + 1L, messageBytesMax));
+            : throw new RpcException(GrpcFrame.TooLarge(messageBytesMax + 1L, messageBytesMax));
     }
 
     static byte[] Frame(IMessage message)
     {
         var size = message.CalculateSize();
-        var frame = new byte[RequestFrame.PrefixBytes + size];
+        var frame = new byte[GrpcFrame.PrefixBytes + size];
         BinaryPrimitives.WriteUInt32BigEndian(frame.AsSpan(1), (uint)size);
-        message.WriteTo(frame.AsSpan(RequestFrame.PrefixBytes));
+        message.WriteTo(frame.AsSpan(GrpcFrame.PrefixBytes));
         return frame;
     }
 

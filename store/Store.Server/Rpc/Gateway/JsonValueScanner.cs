@@ -6,7 +6,7 @@ namespace Store.Server;
 /// Finds where a JSON value ends while its bytes come in, and looks at each of them once. It does not judge the value:
 /// what it takes for one may be no JSON.
 /// </summary>
-struct JsonEnd
+struct JsonValueScanner
 {
     static readonly SearchValues<byte> Blanks = SearchValues.Create(" \t\r\n"u8);
     static readonly SearchValues<byte> Marks = SearchValues.Create("\"{}[]"u8);

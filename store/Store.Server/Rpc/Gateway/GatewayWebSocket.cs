@@ -11,7 +11,7 @@ namespace Store.Server;
 /// Streams over a WebSocket, for browsers: each text message is a request, each response is a text
 /// message. A browser cannot set headers, so the token may come as the sub-protocol "Bearer, TOKEN".
 /// </summary>
-static class GatewaySocket
+static class GatewayWebSocket
 {
     static readonly TimeSpan AnswerMost = TimeSpan.FromSeconds(1);
 

@@ -4,7 +4,7 @@ namespace Store.Server;
 
 /// <summary>Rows on their way into a response's pipe, which wait for the client after each piece.</summary>
 /// <param name="pieceBytes">That lie there at most while the client does not read.</param>
-sealed class RangePieces(PipeWriter writer, SendTimeout sendTimeout, int pieceBytes = RangePieces.FlushBytes)
+sealed class RangeRowWriter(PipeWriter writer, SendTimeout sendTimeout, int pieceBytes = RangeRowWriter.FlushBytes)
 {
     public const int FlushBytes = 256 * 1024;
 
@@ -37,12 +37,12 @@ sealed class RangePieces(PipeWriter writer, SendTimeout sendTimeout, int pieceBy
     /// <returns>The first that is left.</returns>
     int WriteSome(IReadOnlyList<ReadOnlyMemory<byte>> rows, int first)
     {
-        var (end, bytes) = (first + 1, RangeFields.RowBytes(rows[first].Length));
-        while (end < rows.Count && bytes + RangeFields.RowBytes(rows[end].Length) <= SpanBytes)
-            bytes += RangeFields.RowBytes(rows[end++].Length);
+        var (end, bytes) = (first + 1, RangeEncoding.RowBytes(rows[first].Length));
+        while (end < rows.Count && bytes + RangeEncoding.RowBytes(rows[end].Length) <= SpanBytes)
+            bytes += RangeEncoding.RowBytes(rows[end++].Length);
         var span = writer.GetSpan(bytes);
         for (var i = first; i < end; i++)
-            span = span[RangeFields.WriteRow(span, rows[i].Span)..];
+            span = span[RangeEncoding.WriteRow(span, rows[i].Span)..];
         writer.Advance(bytes);
         unflushed += bytes;
         return end;

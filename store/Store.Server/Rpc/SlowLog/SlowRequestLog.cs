@@ -8,7 +8,7 @@ namespace Store.Server;
 /// Says which requests were slow, and why (`--warning-unary-request-duration`, `--warning-apply-duration`), in the
 /// words of etcd with the steps behind them.
 /// </summary>
-sealed class SlowRequests(SlownessOptions limits, TimeProvider time, ILogger logger)
+sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger logger)
 {
     readonly LineRate requests = new(time),
         reads = new(time);

@@ -9,7 +9,7 @@ namespace Store.Server;
 
 /// <summary>A range of any size: read while it is written, a piece at a time as the client takes it, so that it costs
 /// the memory of a piece.</summary>
-sealed class PinnedRange : RangeAnswer
+sealed class StreamedRange : EncodedResponse
 {
     /// <summary>A piece, what the transport has buffered, and the pages of keys behind them.</summary>
     public const long MemoryBytes = 1 << 20;
@@ -28,7 +28,7 @@ sealed class PinnedRange : RangeAnswer
     readonly FairLimiter.Permit lease;
 
     /// <summary>Takes over the view and the lease.</summary>
-    public PinnedRange(
+    public StreamedRange(
         MemberIdentity identity,
         PinnedView view,
         RangeRows range,
@@ -42,9 +42,9 @@ sealed class PinnedRange : RangeAnswer
         this.raft = raft;
         this.lease = lease;
         SizeBytes =
-            RangeFields.HeaderBytes(identity, range.Revision, raft)
+            RangeEncoding.HeaderBytes(identity, range.Revision, raft)
             + range.KeyValueBytes
-            + RangeFields.TailBytes(range.More, range.Count);
+            + RangeEncoding.TailBytes(range.More, range.Count);
     }
 
     /// <param name="rows">That the range has, or its limit.</param>
@@ -63,12 +63,12 @@ sealed class PinnedRange : RangeAnswer
     public override async ValueTask WriteAsync(PipeWriter writer, SendTimeout sendTimeout)
     {
         writer.Advance(
-            RangeFields.WriteHeader(writer.GetSpan(RangeFields.HeaderBytesMax), identity, range.Revision, raft)
+            RangeEncoding.WriteHeader(writer.GetSpan(RangeEncoding.HeaderBytesMax), identity, range.Revision, raft)
         );
-        var pieces = new RangePieces(writer, sendTimeout, PieceBytes);
+        var pieces = new RangeRowWriter(writer, sendTimeout, PieceBytes);
         while (range.Next(PieceBytes) is { Count: > 0 } rows)
             if (!await pieces.WriteAsync(rows, CancellationToken.None))
                 return;
-        writer.Advance(RangeFields.WriteTail(writer.GetSpan(RangeFields.TailBytesMax), range.More, range.Count));
+        writer.Advance(RangeEncoding.WriteTail(writer.GetSpan(RangeEncoding.TailBytesMax), range.More, range.Count));
     }
 }

@@ -8,9 +8,9 @@ namespace Store.Server;
 /// <summary>
 /// What etcd does with every plain HTTP request before it is served: foreign host names (`--host-whitelist`),
 /// certificates that the gateway does not take for a login, the headers of CORS (`--cors`), and OPTIONS. Beyond etcd it
-/// keeps pages of other sites from the gateway (<see cref="BrowserGuard"/>).
+/// keeps pages of other sites from the gateway (<see cref="CrossSiteGuard"/>).
 /// </summary>
-sealed class HttpDoor(HttpOptions options, BrowserGuard guard, AccessControl access)
+sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard guard, AccessControl access)
 {
     const string Any = "*";
 
@@ -35,10 +35,10 @@ sealed class HttpDoor(HttpOptions options, BrowserGuard guard, AccessControl acc
         var isDenied = error == StoreError.PermissionDenied;
         if (!isDenied)
             http.Response.Headers.WWWAuthenticate = "Bearer";
-        await PlainAnswer.WriteAsync(
+        await PlainResponse.WriteAsync(
             http,
             isDenied ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized,
-            PlainAnswer.Text,
+            PlainResponse.Text,
             $"{StatusMapping.ToStatus(error).Detail}: this path requires the role root. Send a token from"
                 + " /v3/auth/authenticate in the Authorization header, or run `store debug` on the member's host\n"
         );
@@ -49,19 +49,19 @@ sealed class HttpDoor(HttpOptions options, BrowserGuard guard, AccessControl acc
         if (UnaryEndpoint.IsGrpc(http.Request))
             return next(http);
         if (!IsHere(http))
-            return PlainAnswer.WriteAsync(
+            return PlainResponse.WriteAsync(
                 http,
                 StatusCodes.Status421MisdirectedRequest,
-                PlainAnswer.Text,
-                $"the host name {BrowserGuard.HostOf(http.Request).Host} is none of --host-whitelist\n"
+                PlainResponse.Text,
+                $"the host name {CrossSiteGuard.HostOf(http.Request).Host} is none of --host-whitelist\n"
             );
 
         if (GatewayRoutes.IsGateway(http.Request.Path.Value!))
         {
             if (guard.Refusal(http) is { } reason)
-                return PlainAnswer.WriteAsync(http, StatusCodes.Status403Forbidden, PlainAnswer.Text, reason);
+                return PlainResponse.WriteAsync(http, StatusCodes.Status403Forbidden, PlainResponse.Text, reason);
             // The console authenticates with a password. Its certificate only satisfies --client-cert-auth.
-            if (access.IsNamedByCertificate(http) && !BrowserGuard.IsOwnPage(http.Request))
+            if (access.IsNamedByCertificate(http) && !CrossSiteGuard.IsOwnPage(http.Request))
                 return RefuseNamedAsync(http);
         }
 
@@ -81,16 +81,16 @@ sealed class HttpDoor(HttpOptions options, BrowserGuard guard, AccessControl acc
         || http.Features.Get<ITlsConnectionFeature>() is not null
         // No page of a browser comes over a Unix socket.
         || http.Connection.RemoteIpAddress is null
-        || hosts.Contains(BrowserGuard.HostOf(http.Request).Host);
+        || hosts.Contains(CrossSiteGuard.HostOf(http.Request).Host);
 
     /// <summary>In etcd's words. Whoever counts on the name would otherwise be nobody, and not know why.</summary>
     static Task RefuseNamedAsync(HttpContext http)
     {
         http.Response.Headers.XContentTypeOptions = "nosniff";
-        return PlainAnswer.WriteAsync(
+        return PlainResponse.WriteAsync(
             http,
             StatusCodes.Status400BadRequest,
-            PlainAnswer.Text,
+            PlainResponse.Text,
             "CommonName of client sending a request against gateway will be ignored and not used as expected\n"
         );
     }

@@ -9,15 +9,21 @@ namespace Store.Server;
 
 /// <summary>What a unary handler came to: an error of the store, a message, or the rows of a range. Errors are values:
 /// on .NET an exception costs more than a Put.</summary>
-readonly struct Answer
+readonly struct RpcResult
 {
     readonly IMessage? message;
-    readonly RangeAnswer? range;
+    readonly EncodedResponse? range;
 
     readonly string? refusal;
     readonly IDisposable? held;
 
-    Answer(StoreError error, IMessage? message, RangeAnswer? range, string? refusal = null, IDisposable? held = null)
+    RpcResult(
+        StoreError error,
+        IMessage? message,
+        EncodedResponse? range,
+        string? refusal = null,
+        IDisposable? held = null
+    )
     {
         (this.refusal, this.held) = (refusal, held);
         Error = error;
@@ -40,20 +46,20 @@ readonly struct Answer
     /// <summary>Of the encoded message; zero for an error.</summary>
     public long SizeBytes => message?.CalculateSize() ?? range?.SizeBytes ?? 0;
 
-    public static Answer Of(IMessage message) => new(StoreError.None, message, null);
+    public static RpcResult Of(IMessage message) => new(StoreError.None, message, null);
 
-    public static Answer Of(RangeAnswer range) => new(StoreError.None, null, range);
+    public static RpcResult Of(EncodedResponse range) => new(StoreError.None, null, range);
 
     /// <summary>For what is no error of the store: etcd gives such texts the code Unknown.</summary>
-    public static Answer Refuse(string text) => new(StoreError.None, null, null, text);
+    public static RpcResult Refuse(string text) => new(StoreError.None, null, null, text);
 
     /// <summary>The same answer, which gives this back once it is on its way.</summary>
-    public Answer Holding(IDisposable lease) => new(Error, message, range, refusal, lease);
+    public RpcResult Holding(IDisposable lease) => new(Error, message, range, refusal, lease);
 
     /// <summary>What was found, in another message: it holds what this answer does.</summary>
-    public Answer As(IMessage other) => new(Error, other, null, held: held);
+    public RpcResult As(IMessage other) => new(Error, other, null, held: held);
 
-    public static implicit operator Answer(StoreError error) => new(error, null, null);
+    public static implicit operator RpcResult(StoreError error) => new(error, null, null);
 
     /// <summary>Writes the encoded message; only a large range waits for the client on the way.</summary>
     public ValueTask WriteAsync(PipeWriter writer, SendTimeout sendTimeout)
@@ -76,7 +82,7 @@ readonly struct Answer
 /// cancelled.</summary>
 /// <param name="credentials">As the door has established them; nobody's while authentication is off.</param>
 /// <param name="request">Null for calls that nobody watches.</param>
-readonly struct Caller(
+readonly struct RpcCall(
     Microsoft.AspNetCore.Http.HttpContext http,
     Credentials credentials = default,
     RunningRequest? request = null
@@ -85,7 +91,7 @@ readonly struct Caller(
     public RunningRequest? Request => request;
 
     /// <summary>The same caller, let in.</summary>
-    public Caller As(Caller known) => new(http, known.Credentials, request);
+    public RpcCall As(RpcCall known) => new(http, known.Credentials, request);
 
     Credentials Credentials => credentials;
 
@@ -102,7 +108,11 @@ readonly struct Caller(
 
     /// <summary>Takes the memory of an answer before there is one. The client holds it until it has taken the answer; a
     /// call that fails gives it back at once.</summary>
-    public async ValueTask<Answer> WithMemoryAsync(FairLimiter memory, long bytes, Func<ValueTask<Answer>> answerAsync)
+    public async ValueTask<RpcResult> WithMemoryAsync(
+        FairLimiter memory,
+        long bytes,
+        Func<ValueTask<RpcResult>> answerAsync
+    )
     {
         var lease = await TakeMemoryAsync(memory, bytes);
         var answered = false;
