@@ -9,17 +9,17 @@ public sealed class DependencyTests
     {
         ["Store.Protocol"] = [],
         // How certificates are judged: one piece of code for everybody who shakes hands.
-        ["Store.Trust"] = [],
+        ["Store.Tls"] = [],
         ["Store.Raft"] = [],
         ["Store.State"] = ["Store.Raft", "Store.Protocol"],
         ["Store.Storage"] = ["Store.State", "Store.Raft"],
-        ["Store.Server"] = ["Store.State", "Store.Storage", "Store.Protocol", "Store.Raft", "Store.Trust"],
-        ["Store.Agent"] = ["Store.Protocol", "Store.Storage", "Store.Trust"],
+        ["Store.Server"] = ["Store.State", "Store.Storage", "Store.Protocol", "Store.Raft", "Store.Tls"],
+        ["Store.Agent"] = ["Store.Protocol", "Store.Storage", "Store.Tls"],
         ["Store"] = ["Store.Server", "Store.Agent"],
         ["Operator.Api"] = [],
-        ["Operator.Core"] = ["Operator.Api", "Store.Trust"],
-        ["Operator.Controller"] = ["Operator.Core", "Store.Protocol", "Store.Trust"],
-        ["Operator.Cli"] = ["Operator.Core", "Store.Trust"],
+        ["Operator.Core"] = ["Operator.Api", "Store.Tls"],
+        ["Operator.Controller"] = ["Operator.Core", "Store.Protocol", "Store.Tls"],
+        ["Operator.Cli"] = ["Operator.Core", "Store.Tls"],
         ["Store.Simulation"] = ["Store.State", "Store.Raft"],
         ["Store.Fuzz"] = ["Store"],
     };

@@ -3,7 +3,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Store.Trust;
+using Store.Tls;
 
 namespace Operator.Cli;
 
@@ -46,7 +46,7 @@ sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStrea
             TargetHost = host,
             ApplicationProtocols = [protocol],
             ClientCertificateContext = certificate,
-            CertificateChainPolicy = TrustedChain.Policy(trusted, TrustedChain.ForServers),
+            CertificateChainPolicy = ChainValidator.Policy(trusted, ChainValidator.ServerAuth),
             RemoteCertificateValidationCallback = (_, _, chain, errors) => Verify(chain, errors),
         };
         await stream.AuthenticateAsClientAsync(options, token);
@@ -57,7 +57,7 @@ sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStrea
     {
         if (chain is null || (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) != SslPolicyErrors.None)
             throw new AuthenticationException($"its certificate is not valid for {host}");
-        var verdict = TrustedChain.Judge(chain, trusted);
+        var verdict = ChainValidator.Validate(chain, trusted);
         return verdict.IsTrusted ? true : throw new AuthenticationException($"untrusted certificate: {verdict.Reason}");
     }
 }

@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using Store.Trust;
+using Store.Tls;
 
 namespace Operator.Controller;
 
@@ -39,13 +39,13 @@ static class MemberConnection
                 additionalCertificates: null,
                 offline: true
             ),
-            CertificateChainPolicy = TrustedChain.Policy(tls.Trusted, TrustedChain.ForServers),
+            CertificateChainPolicy = ChainValidator.Policy(tls.Trusted, ChainValidator.ServerAuth),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
                 if (
                     chain is null
                     || (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) != SslPolicyErrors.None
-                    || !TrustedChain.Judge(chain, tls.Trusted).IsTrusted
+                    || !ChainValidator.Validate(chain, tls.Trusted).IsTrusted
                 )
                     return false;
                 shown?.Invoke(((X509Certificate2)certificate!).SerialNumber.ToLowerInvariant());

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using k8s.Models;
-using Store.Trust;
+using Store.Tls;
 
 namespace Operator.Core;
 
@@ -101,18 +101,20 @@ static class CertificateValidation
         bool serves
     )
     {
-        string[] purposes = serves ? [TrustedChain.ForClients, TrustedChain.ForServers] : [TrustedChain.ForClients];
-        var policy = TrustedChain.Policy(trusted, purposes);
+        string[] purposes = serves
+            ? [ChainValidator.ClientAuth, ChainValidator.ServerAuth]
+            : [ChainValidator.ClientAuth];
+        var policy = ChainValidator.Policy(trusted, purposes);
         policy.VerificationTime = now;
         policy.ExtraStore.AddRange(shown);
-        var verdict = TrustedChain.Judge(shown[0], policy, trusted);
-        return verdict.Flaw switch
+        var verdict = ChainValidator.Validate(shown[0], policy, trusted);
+        return verdict.Error switch
         {
-            ChainFlaw.None => null,
-            ChainFlaw.Untrusted =>
+            ChainError.None => null,
+            ChainError.Untrusted =>
                 "is signed by none of the authorities in its ca.crt, nor by intermediate ones in its tls.crt",
-            ChainFlaw.OutOfDate => "has an authority that is not valid now",
-            ChainFlaw.WrongUse =>
+            ChainError.Expired => "has an authority that is not valid now",
+            ChainError.WrongUsage =>
                 $"is not good for {(serves ? "servers and " : "")}clients; its extended key usage has to name"
                     + " that, or be absent",
             _ => $"would be refused by members: {verdict.Reason}",

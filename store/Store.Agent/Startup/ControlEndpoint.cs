@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Store.Trust;
+using Store.Tls;
 
 namespace Store.Agent;
 
@@ -71,7 +71,7 @@ static class ControlEndpoint
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
                 certificate is X509Certificate2 shown
                 && CertificateFiles
-                    .Judge(shown, chain, CertificateFiles.Authorities(ca), TrustedChain.ForClients)
+                    .Judge(shown, chain, CertificateFiles.Authorities(ca), ChainValidator.ClientAuth)
                     .IsTrusted,
         };
 

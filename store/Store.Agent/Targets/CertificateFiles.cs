@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Store.Trust;
+using Store.Tls;
 
 namespace Store.Agent;
 
@@ -20,17 +20,17 @@ static class CertificateFiles
 
     /// <param name="sent">What came with the certificate may stand between it and its authority.</param>
     /// <param name="purpose">That it must be made for, if it says what it was made for.</param>
-    public static ChainVerdict Judge(
+    public static ChainResult Judge(
         X509Certificate2 shown,
         X509Chain? sent,
         X509Certificate2Collection authorities,
         string purpose
     )
     {
-        var policy = TrustedChain.Policy(authorities, purpose);
+        var policy = ChainValidator.Policy(authorities, purpose);
         if (sent is not null)
             policy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
-        return TrustedChain.Judge(shown, policy, authorities);
+        return ChainValidator.Validate(shown, policy, authorities);
     }
 
     public static T Read<T>(string path, Func<string, T> read)

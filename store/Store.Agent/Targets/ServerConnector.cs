@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using Store.Trust;
+using Store.Tls;
 
 namespace Store.Agent;
 
@@ -58,12 +58,12 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
             return errors == SslPolicyErrors.None
                 ? null
                 : Words(
-                    TrustedChain.Judge(chain, authorities: null),
+                    ChainValidator.Validate(chain, trusted: null),
                     $"is signed by {issuer}, which this machine does not know; {caAdvice}"
                 );
         // Read at every handshake: authorities are replaced while a process runs.
         var authorities = CertificateFiles.Authorities(caFile);
-        var verdict = CertificateFiles.Judge(shown, chain, authorities, TrustedChain.ForServers);
+        var verdict = CertificateFiles.Judge(shown, chain, authorities, ChainValidator.ServerAuth);
         return verdict.IsTrusted
             ? null
             : Words(
@@ -73,8 +73,8 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
             );
     }
 
-    static string Words(ChainVerdict verdict, string untrusted) =>
-        verdict.Flaw == ChainFlaw.Untrusted ? untrusted : $"cannot be used: {verdict.Reason}";
+    static string Words(ChainResult verdict, string untrusted) =>
+        verdict.Error == ChainError.Untrusted ? untrusted : $"cannot be used: {verdict.Reason}";
 
     static string HostsOf(X509Certificate2 certificate)
     {

@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 using Operator.Controller;
 using Operator.Core;
-using Store.Trust;
+using Store.Tls;
 
 namespace Operator.Tests;
 
@@ -137,7 +137,7 @@ sealed class SimulatedServer : IAsyncDisposable
             {
                 ServerCertificateContext = SslStreamCertificateContext.Create(certificate, trusted, offline: true),
                 ClientCertificateRequired = true,
-                CertificateChainPolicy = TrustedChain.Policy(trusted, TrustedChain.ForClients),
+                CertificateChainPolicy = ChainValidator.Policy(trusted, ChainValidator.ClientAuth),
             }
         );
     }

@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using LocalCluster;
-using Store.Trust;
+using Store.Tls;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -43,10 +43,10 @@ public sealed class ForgedCertificateTests : IDisposable
     public void A_certificate_that_copies_the_authoritys_name_and_serial_is_not_trusted(ForgedIssuer by, bool sent)
     {
         X509Certificate2Collection trusted = [authority.Certificate];
-        var policy = TrustedChain.Policy(trusted, TrustedChain.ForClients);
+        var policy = ChainValidator.Policy(trusted, ChainValidator.ClientAuth);
         if (sent)
             policy.ExtraStore.Add(forger.Authority());
-        Assert.Equal(ChainFlaw.Untrusted, TrustedChain.Judge(forger.Sign("root", by), policy, trusted).Flaw);
+        Assert.Equal(ChainError.Untrusted, ChainValidator.Validate(forger.Sign("root", by), policy, trusted).Error);
     }
 
     [Fact]

@@ -89,7 +89,7 @@ public sealed class NetworkFlagTests
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var dialing = new TlsDialing(null, IPAddress.Parse("127.0.0.2"), NullLogger.Instance);
+        var dialing = new HttpDialer(null, IPAddress.Parse("127.0.0.2"), NullLogger.Instance);
         await using var stream = await dialing.ConnectAsync(
             new("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port),
             Token

@@ -131,7 +131,7 @@ public sealed class AuthorityTests
 
     static async Task<Stream> ConnectAsync(string scheme, int port, string file)
     {
-        var dialing = new TlsDialing(null, from: null, NullLogger.Instance);
+        var dialing = new HttpDialer(null, from: null, NullLogger.Instance);
         if (scheme == "unix")
         {
             var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

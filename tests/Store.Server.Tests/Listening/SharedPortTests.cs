@@ -43,7 +43,7 @@ public sealed class SharedPortTests : IAsyncLifetime
             sockets,
             new IPEndPoint(IPAddress.Loopback, 0),
             [ClientProtocol.Http1, ClientProtocol.Http2],
-            ConnectionLimit.ForClients(MemoryBudget.Default, time, NullLogger.Instance),
+            ConnectionLimit.ForClients(MemoryBudget.Default.Connections, time, NullLogger.Instance),
             time,
             NullLogger.Instance,
             Token

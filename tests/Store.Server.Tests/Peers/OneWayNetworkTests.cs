@@ -135,8 +135,12 @@ public sealed class OneWayNetworkTests : IDisposable
         Assert.True(anyHost.Proves(certificate, "https://m2.example:2380"));
         Assert.False(anyHost.Proves(null, "https://m2.example:2380"));
 
-        static TlsDialing Dialing(TlsOptions options) =>
-            new(TlsKeyring.Open(options, TimeProvider.System, NullLogger.Instance), from: null, NullLogger.Instance);
+        static HttpDialer Dialing(TlsOptions options) =>
+            new(
+                CertificateStore.Open(options, TimeProvider.System, NullLogger.Instance),
+                from: null,
+                NullLogger.Instance
+            );
     }
 
     /// <summary>The second member advertises the third port, and listens on the second.</summary>

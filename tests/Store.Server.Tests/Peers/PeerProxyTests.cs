@@ -61,8 +61,8 @@ public sealed class PeerProxyTests : IDisposable
 
         Task<DialResult> DialAsync(string variable)
         {
-            var proxies = ForwardProxies.Read(name => name == "http_proxy" ? variable : null);
-            var tls = new TlsDialing(null, from: null, NullLogger.Instance) { Proxies = proxies };
+            var proxies = ProxyRules.Read(name => name == "http_proxy" ? variable : null);
+            var tls = new HttpDialer(null, from: null, NullLogger.Instance) { Proxies = proxies };
             return new PeerDialer(self.ClusterId, cluster[1].Identity.MemberId, [], tls).DialAsync(
                 url,
                 self.MemberId,
@@ -87,7 +87,7 @@ public sealed class PeerProxyTests : IDisposable
     [InlineData("http://peers.svc:2380", ".peers.svc,eers.svc", true)]
     public void NO_PROXY_has_the_meaning_that_it_has_in_etcd(string url, string noProxy, bool isProxied)
     {
-        var proxies = ForwardProxies.Read(name =>
+        var proxies = ProxyRules.Read(name =>
             name switch
             {
                 "HTTP_PROXY" => "proxy.example:3128",

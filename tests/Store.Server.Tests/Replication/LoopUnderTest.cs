@@ -11,7 +11,7 @@ sealed class LoopUnderTest : IAsyncDisposable
     readonly BootedStorage storage;
     readonly LogWriter writer;
 
-    LoopUnderTest(ServerOptions options, BootedStorage storage, TlsDialing tls, TimeProvider time)
+    LoopUnderTest(ServerOptions options, BootedStorage storage, HttpDialer tls, TimeProvider time)
     {
         var logger = NullLogger.Instance;
         (Options, this.storage) = (options, storage);
@@ -39,7 +39,7 @@ sealed class LoopUnderTest : IAsyncDisposable
     public static async Task<LoopUnderTest> StartAsync(ServerOptions options, TimeProvider time)
     {
         var logger = NullLogger.Instance;
-        var tls = new TlsDialing(null, from: null, logger);
+        var tls = new HttpDialer(null, from: null, logger);
         var storage = await BootedStorage.OpenAsync(
             options,
             tls,

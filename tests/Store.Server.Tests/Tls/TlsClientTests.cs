@@ -207,7 +207,7 @@ public sealed class TlsClientTests : IDisposable
                 .GetStream()
                 .ReadAsync(new byte[1], Token)
                 .AsTask()
-                .WaitAsync(2 * TlsListening.HandshakeTimeMax, Token)
+                .WaitAsync(2 * TlsOptions.HandshakeTimeout, Token)
         );
         await Until(() => store.Output.Contains("it took too long", StringComparison.Ordinal));
     }

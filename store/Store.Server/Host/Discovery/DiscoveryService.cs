@@ -45,7 +45,7 @@ sealed class DiscoveryService(
             catch (RpcException exception) when (!cancellationToken.IsCancellationRequested)
             {
                 if (said != exception.Status.Detail)
-                    Log.DiscoveryUnreachable(logger, endpoint.ToString(), said = exception.Status.Detail);
+                    DiscoveryLog.DiscoveryUnreachable(logger, endpoint.ToString(), said = exception.Status.Detail);
             }
 
             await Task.Delay(Pause, time, cancellationToken);

@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Store.Protocol;
-using Store.Trust;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -52,11 +52,11 @@ sealed class DiscoveryTls(SslStreamCertificateContext? own, X509Certificate2Coll
         }
         else if (authorities is not null)
         {
-            handler.SslOptions.CertificateChainPolicy = TrustedChain.Policy(authorities, TrustedChain.ForServers);
+            handler.SslOptions.CertificateChainPolicy = ChainValidator.Policy(authorities, ChainValidator.ServerAuth);
             handler.SslOptions.RemoteCertificateValidationCallback = (_, _, chain, errors) =>
                 chain is not null
                 && (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None
-                && TrustedChain.Judge(chain, authorities).IsTrusted;
+                && ChainValidator.Validate(chain, authorities).IsTrusted;
         }
 
         return handler;

@@ -38,7 +38,7 @@ sealed class ClientServer : IAsyncDisposable
     public static async Task<ClientServer> StartAsync(
         ServerOptions options,
         ClientPorts ports,
-        TlsListening? tls,
+        TlsAcceptor? tls,
         ServedMember member,
         ILoggerProvider logging,
         CancellationToken cancellationToken
@@ -88,7 +88,7 @@ sealed class ClientServer : IAsyncDisposable
     static WebApplication BuildMetrics(
         ServerOptions options,
         ClientPorts ports,
-        TlsListening? tls,
+        TlsAcceptor? tls,
         RequestDelegate probes,
         ILoggerProvider logging
     )
@@ -122,7 +122,7 @@ sealed class ClientServer : IAsyncDisposable
         KestrelServerOptions kestrel,
         ServerOptions options,
         ClientPorts ports,
-        TlsListening? tls,
+        TlsAcceptor? tls,
         FlowController flow
     )
     {
@@ -159,7 +159,7 @@ sealed class ClientServer : IAsyncDisposable
     static void Listen(
         KestrelServerOptions kestrel,
         SharedPort port,
-        TlsListening? tls,
+        TlsAcceptor? tls,
         Listener listener,
         ClientRegistry? clients = null
     )

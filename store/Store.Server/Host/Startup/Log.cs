@@ -17,9 +17,6 @@ static partial class Log
         KeyValuePair<string, object?>[] fields
     ) => logger.Log(level, new EventId(0, name), fields, null, (_, _) => message);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "stopped accepting connections")]
-    public static partial void AcceptFailed(ILogger logger, string address, Exception exception);
-
     [LoggerMessage(Level = LogLevel.Warning, Message = "invalid authentication was requested")]
     public static partial void LoginRefused(ILogger logger, string user, string error, int unsaid);
 
@@ -70,17 +67,8 @@ static partial class Log
     [LoggerMessage(Level = LogLevel.Error, Message = "failed to notify systemd for readiness")]
     public static partial void NotNotified(ILogger logger, string error);
 
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "`store debug` will not work: the path of its socket is too long; give a shorter --data-dir"
-    )]
-    public static partial void DebugSocketMissing(ILogger logger, string path);
-
     [LoggerMessage(Level = LogLevel.Warning, Message = "found something odd in the configuration")]
     public static partial void ConfigurationNotice(ILogger logger, string notice);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "could not ask the discovery service; will try again")]
-    public static partial void DiscoveryUnreachable(ILogger logger, string endpoint, string error);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "found the members of the new cluster")]
     public static partial void Discovered(ILogger logger, string initialCluster);

@@ -94,7 +94,16 @@ public static class StoreProcess
         await using var audit = AuditLog.Open(options.Audit, TimeProvider.System, options.Memory);
         if (audit is not null)
             ProcessExit.FlushOnCrash(audit.Flush);
-        await using var ports = await ClientPorts.BindAsync(options, logging, TimeProvider.System, stopping);
+        var listeners = new ListenerOptions(
+            options.ListenClientUrls,
+            options.ListenClientHttpUrls,
+            options.ListenMetricsUrls,
+            options.ReusesPorts,
+            options.Memory.Connections,
+            options.Memory.SocketBuffer,
+            FileModes.Shared
+        );
+        await using var ports = await ClientPorts.BindAsync(listeners, logging, TimeProvider.System, stopping);
         await using var node = await StoreNode.StartAsync(options, TimeProvider.System, logger, stopping);
         await ports.BindDebugAsync(options.DataDirectory, stopping);
         await using (
@@ -204,7 +213,7 @@ public static class StoreProcess
     }
 
     /// <summary>Null without certificates. Read before anything else is done: bad files must not cost a boot.</summary>
-    static TlsListening? ClientTls(ServerOptions options, ILogger logger)
+    static TlsAcceptor? ClientTls(ServerOptions options, ILogger logger)
     {
         if (!options.ClientTls.IsConfigured)
             return null;
@@ -213,13 +222,13 @@ public static class StoreProcess
             .Concat(options.ListenMetricsUrls)
             .Where(url => !UnixSockets.IsUnix(url.OriginalString));
         foreach (var url in options.ListenClientUrls.Where(url => url.Scheme == "http"))
-            Log.CertificatesUnused(
+            TlsLog.CertificatesUnused(
                 logger,
                 $"--listen-client-urls has {url.OriginalString}, which is served in clear; write https://"
             );
         return new(
-            TlsKeyring.Open(
-                SelfSignedFiles.Provide(options.ClientTls, options.DataDirectory, urls, TimeProvider.System),
+            CertificateStore.Open(
+                SelfSignedCertificate.Provide(options.ClientTls, options.DataDirectory, urls, TimeProvider.System),
                 TimeProvider.System,
                 logger
             ),
@@ -232,7 +241,7 @@ public static class StoreProcess
     {
         const string traffic = "grpc+http";
         if (port.Protocols.Contains(ClientProtocol.Tls))
-            Log.ServingSecurely(logger, traffic, port.EndPoint.ToString()!);
+            TlsLog.ServingSecurely(logger, traffic, port.EndPoint.ToString()!);
         if (port.Protocols.Contains(ClientProtocol.Http1))
             Log.ServingInsecurely(logger, traffic, port.EndPoint.ToString()!);
     }

@@ -9,7 +9,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Store.Protocol;
-using Store.Storage;
 
 namespace Store.Server;
 
@@ -42,21 +41,26 @@ sealed class ClientPorts : IAsyncDisposable
 
     /// <exception cref="ConfigurationException">A port is taken, or an address is not this machine's.</exception>
     public static async Task<ClientPorts> BindAsync(
-        ServerOptions options,
+        ListenerOptions options,
         ILoggerFactory logging,
         TimeProvider time,
         CancellationToken cancellationToken
     )
     {
-        var sockets = Sockets(logging, options.ReusesPorts, options.Memory);
+        var sockets = CreateTransport(options, logging);
         var logger = logging.CreateLogger("Store.Listener");
-        var ports = new ClientPorts(sockets, ConnectionLimit.ForOperations(options.Memory, time, logger), time, logger);
-        var clientLimit = ConnectionLimit.ForClients(options.Memory, time, logger);
+        var ports = new ClientPorts(
+            sockets,
+            ConnectionLimit.ForOperations(options.ConnectionBytes, time, logger),
+            time,
+            logger
+        );
+        var clientLimit = ConnectionLimit.ForClients(options.ConnectionBytes, time, logger);
         try
         {
-            await BindAllAsync("listen-client-urls", options.ListenClientUrls, ports.clients, clientLimit);
-            await BindAllAsync("listen-client-http-urls", options.ListenClientHttpUrls, ports.http, clientLimit);
-            await BindAllAsync("listen-metrics-urls", options.ListenMetricsUrls, ports.metrics, ports.operations);
+            await BindAllAsync("listen-client-urls", options.ClientUrls, ports.clients, clientLimit);
+            await BindAllAsync("listen-client-http-urls", options.HttpUrls, ports.http, clientLimit);
+            await BindAllAsync("listen-metrics-urls", options.MetricsUrls, ports.metrics, ports.operations);
             return ports;
         }
         catch
@@ -87,7 +91,7 @@ sealed class ClientPorts : IAsyncDisposable
                         )
                     );
                     if (endPoint is UnixDomainSocketEndPoint)
-                        File.SetUnixFileMode(endPoint.ToString()!, FileModes.Shared);
+                        File.SetUnixFileMode(endPoint.ToString()!, options.UnixSocketMode);
                 }
                 catch (AddressInUseException)
                 {
@@ -111,11 +115,11 @@ sealed class ClientPorts : IAsyncDisposable
     {
         if (DebugSocket.EndPointIn(dataDirectory) is not { } endPoint)
         {
-            Log.DebugSocketMissing(logger, DebugSocket.PathIn(dataDirectory));
+            ListenerLog.DebugSocketMissing(logger, DebugSocket.PathIn(dataDirectory));
             return;
         }
         File.Delete(endPoint.ToString()!);
-        Debug = await SharedPort.BindAsync(sockets, endPoint, InClear, operations, time, logger, cancellationToken);
+        Debug = await SharedPort.BindAsync(sockets, endPoint, Plaintext, operations, time, logger, cancellationToken);
     }
 
     /// <summary>
@@ -123,24 +127,24 @@ sealed class ClientPorts : IAsyncDisposable
     /// each block from the shared array pool, whose caches are per thread: blocks rented on one and given back on
     /// another are allocated anew, 4 of the 10 KiB that a Put once allocated.
     /// </summary>
-    static SocketTransportFactory Sockets(ILoggerFactory logging, bool shared, MemoryBudget memory)
+    static SocketTransportFactory CreateTransport(ListenerOptions options, ILoggerFactory logging)
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "store" });
         builder
             .WebHost.UseKestrelCore()
-            .UseSockets(options =>
+            .UseSockets(sockets =>
             {
-                ListeningSockets.Apply(options, shared);
-                options.MaxReadBufferSize = memory.SocketBuffer;
-                options.MaxWriteBufferSize = Math.Min(memory.SocketBuffer, 64 << 10);
+                ListeningSockets.Apply(sockets, options.ReusePort);
+                sockets.MaxReadBufferSize = options.SocketBufferBytes;
+                sockets.MaxWriteBufferSize = Math.Min(options.SocketBufferBytes, 64 << 10);
             });
         return new(builder.Build().Services.GetRequiredService<IOptions<SocketTransportOptions>>(), logging);
     }
 
-    static ImmutableArray<ClientProtocol> InClear => [ClientProtocol.Http1, ClientProtocol.Http2];
+    static ImmutableArray<ClientProtocol> Plaintext => [ClientProtocol.Http1, ClientProtocol.Http2];
 
     static ImmutableArray<ClientProtocol> ProtocolsOf(Uri url) =>
-        url.Scheme is "https" or "unixs" ? [ClientProtocol.Tls] : InClear;
+        url.Scheme is "https" or "unixs" ? [ClientProtocol.Tls] : Plaintext;
 
     static string Network(EndPoint endPoint) => endPoint is IPEndPoint ? "tcp" : "unix";
 

@@ -14,7 +14,7 @@ static class FirstBytes
     const byte HandshakeRecord = 0x16;
     const int RecordHeaderBytes = 5;
 
-    /// <summary>Admits the connections of a plaintext listener. <see cref="TlsListening"/> does it for TLS.</summary>
+    /// <summary>Admits the connections of a plaintext listener. <see cref="TlsAcceptor"/> does it for TLS.</summary>
     public static void AdmitPlaintext(ListenOptions listen) =>
         listen.Use(next =>
             async connection =>

@@ -114,7 +114,7 @@ sealed class SharedPort : IAsyncDisposable
         catch (OperationCanceledException) { }
         catch (Exception exception)
         {
-            Log.AcceptFailed(logger, EndPoint.ToString()!, exception);
+            ListenerLog.AcceptFailed(logger, EndPoint.ToString()!, exception);
         }
         finally
         {

@@ -7,26 +7,29 @@ namespace Store.Server;
 
 /// <summary>Both directions of the peers' TLS, on the same files.</summary>
 /// <param name="Listening">Null without a certificate: then no peer URL is https either.</param>
-sealed record PeerTls(TlsListening? Listening, TlsDialing Dialing)
+sealed record PeerTls(TlsAcceptor? Listening, HttpDialer Dialing)
 {
     /// <exception cref="ConfigurationException">A file or the address of outgoing connections cannot be used.</exception>
     public static PeerTls Open(ServerOptions options, TimeProvider time, ILogger logger)
     {
         RequireOwn(options.PeerLocalAddress);
-        var proxies = ForwardProxies.Read(Environment.GetEnvironmentVariable);
+        var proxies = ProxyRules.Read(Environment.GetEnvironmentVariable);
         if (!options.PeerTls.IsConfigured)
             return new(null, new(null, options.PeerLocalAddress, logger) { Proxies = proxies });
         foreach (var url in options.ListenPeerUrls.Where(url => url.Scheme == "http"))
-            Log.CertificatesUnused(
+            TlsLog.CertificatesUnused(
                 logger,
                 $"--listen-peer-urls has {url.OriginalString}, which is served in clear; write https://"
             );
-        var keyring = TlsKeyring.Open(
-            SelfSignedFiles.Provide(options.PeerTls, options.DataDirectory, options.ListenPeerUrls, time),
+        var certificates = CertificateStore.Open(
+            SelfSignedCertificate.Provide(options.PeerTls, options.DataDirectory, options.ListenPeerUrls, time),
             time,
             logger
         );
-        return new(new(keyring, "peer", logger), new(keyring, options.PeerLocalAddress, logger) { Proxies = proxies });
+        return new(
+            new(certificates, "peer", logger),
+            new(certificates, options.PeerLocalAddress, logger) { Proxies = proxies }
+        );
     }
 
     /// <summary>A member behind a translated address would otherwise reach nobody, and say so without end.</summary>

@@ -39,7 +39,7 @@ sealed record BootedStorage(
     /// </summary>
     public static async Task<BootedStorage> OpenAsync(
         ServerOptions options,
-        TlsDialing tls,
+        HttpDialer tls,
         TimeProvider time,
         ILogger logger,
         CancellationToken cancellationToken

@@ -15,7 +15,7 @@ namespace Store.Server;
 sealed class BootstrapGuard(
     ServerOptions options,
     PeerNetwork network,
-    TlsDialing tls,
+    HttpDialer tls,
     ReplicaLoop loop,
     Action<Exception> failed,
     CancellationToken stopping

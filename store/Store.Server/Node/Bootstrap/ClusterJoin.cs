@@ -29,7 +29,7 @@ static class ClusterJoin
     /// </summary>
     public static async Task<(ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members)> BeginAsync(
         ServerOptions options,
-        TlsDialing tls,
+        HttpDialer tls,
         TimeProvider time,
         CancellationToken cancellationToken
     )
@@ -79,7 +79,7 @@ static class ClusterJoin
     /// member is not in the list.</summary>
     public static async Task<(ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members)> AskAsync(
         ServerOptions options,
-        TlsDialing tls,
+        HttpDialer tls,
         TimeProvider time,
         CancellationToken cancellationToken
     )
@@ -127,7 +127,7 @@ static class ClusterJoin
     public static async Task<IReadOnlyList<ClusterMember>?> FindRunningAsync(
         ulong clusterId,
         IReadOnlyList<string> urls,
-        TlsDialing tls,
+        HttpDialer tls,
         TimeProvider time,
         CancellationToken cancellationToken
     )
@@ -150,7 +150,7 @@ static class ClusterJoin
 
     /// <summary>Null: no answer.</summary>
     public static async Task<(ulong ClusterId, IReadOnlyList<ClusterMember> Members)?> TryAskAsync(
-        TlsDialing tls,
+        HttpDialer tls,
         string url,
         CancellationToken cancellationToken
     )
@@ -166,7 +166,7 @@ static class ClusterJoin
     }
 
     static async Task<(ulong ClusterId, IReadOnlyList<ClusterMember> Members)> AskAsync(
-        TlsDialing tls,
+        HttpDialer tls,
         string url,
         CancellationToken cancellationToken
     )

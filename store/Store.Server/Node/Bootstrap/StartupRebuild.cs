@@ -9,7 +9,7 @@ namespace Store.Server;
 /// Prepares the rebuild of a member that finds its data corrupt at startup. Nothing is moved until another member of
 /// the cluster has responded, so the last copy of the data stays as it is for `store salvage`.
 /// </summary>
-sealed class StartupRebuild(ServerOptions options, TlsDialing tls, TimeProvider time, ILogger logger)
+sealed class StartupRebuild(ServerOptions options, HttpDialer tls, TimeProvider time, ILogger logger)
 {
     readonly List<CorruptPart> quarantined = [];
 

@@ -15,7 +15,7 @@ sealed record DialResult(Stream? Stream, HandshakeResponse Answer)
 }
 
 /// <summary>Opens connections to other members and introduces this one. The caller retries.</summary>
-sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownPeerUrls, TlsDialing tls)
+sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownPeerUrls, HttpDialer tls)
 {
     public static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(3);
 

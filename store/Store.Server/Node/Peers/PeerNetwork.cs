@@ -28,7 +28,7 @@ sealed class PeerNetwork : IAsyncDisposable
         ulong clusterId,
         NodeId self,
         IReadOnlyList<string> ownPeerUrls,
-        TlsDialing tls,
+        HttpDialer tls,
         TimeProvider time,
         ILogger logger
     )
@@ -57,7 +57,7 @@ sealed class PeerNetwork : IAsyncDisposable
 
     internal DialBackCoordinator DialBacks { get; }
 
-    internal TlsDialing Tls { get; }
+    internal HttpDialer Tls { get; }
 
     internal ILogger Logger { get; }
 

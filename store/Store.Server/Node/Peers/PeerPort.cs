@@ -49,7 +49,7 @@ sealed class PeerPort : IAsyncDisposable
 
     public static async Task<PeerPort> OpenAsync(
         ServerOptions options,
-        TlsListening? tls,
+        TlsAcceptor? tls,
         PeerServer peers,
         ulong clusterId,
         ReplicaLoop loop,
@@ -59,7 +59,7 @@ sealed class PeerPort : IAsyncDisposable
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "store" });
         var urls = options.ListenPeerUrls;
-        var limit = ConnectionLimit.ForOperations(options.Memory, TimeProvider.System, logger);
+        var limit = ConnectionLimit.ForOperations(options.Memory.Connections, TimeProvider.System, logger);
         builder
             .WebHost.UseKestrelCore()
             .UseSockets(sockets => ListeningSockets.Apply(sockets, options.ReusesPorts))
@@ -88,7 +88,7 @@ sealed class PeerPort : IAsyncDisposable
         return new(application);
     }
 
-    static void Listen(KestrelServerOptions kestrel, Uri url, TlsListening? tls, ConnectionLimit limit)
+    static void Listen(KestrelServerOptions kestrel, Uri url, TlsAcceptor? tls, ConnectionLimit limit)
     {
         void Configure(ListenOptions listen)
         {

@@ -117,7 +117,7 @@ sealed class ClientConnection(ConnectionContext connection, ClientRegistry clien
     /// <summary>Taken from this connection, not begun, and counted there.</summary>
     (Client Client, int Requests) taken = (Client.Anonymous, 0);
 
-    public ConnectionUse Use { get; } = connection.Features.Get<ConnectionSlot>()?.Use ?? new();
+    public ConnectionActivity Use { get; } = connection.Features.Get<ConnectionSlot>()?.Use ?? new();
 
     public ConnectionMemory Memory => field ??= new(clients.Memory, () => Last, connection.Abort);
 

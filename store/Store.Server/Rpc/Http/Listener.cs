@@ -176,5 +176,5 @@ sealed class Listener
     }
 
     /// <summary>One connection, and where it came in.</summary>
-    sealed record Visitor(Listener Listener, ConnectionUse Use);
+    sealed record Visitor(Listener Listener, ConnectionActivity Use);
 }

@@ -2,13 +2,12 @@ using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Store.Trust;
+namespace Store.Tls;
 
 /// <summary>
-/// Who has signed a certificate, by the signature itself. Everywhere else OpenSSL looks; it does not where subject and
-/// issuer have one name.
+/// Verifies a certificate's signature where OpenSSL does not: when the subject and the issuer have the same name.
 /// </summary>
-static class IssuedSignature
+static class CertificateSignature
 {
     const string RsaPrefix = "1.2.840.113549.1.1.",
         EcdsaPrefix = "1.2.840.10045.4.3.";

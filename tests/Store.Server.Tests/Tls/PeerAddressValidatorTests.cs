@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-public sealed class PeerAddressCheckTests : IDisposable
+public sealed class PeerAddressValidatorTests : IDisposable
 {
     readonly TestAuthority authority = new("authority");
 
@@ -16,10 +16,10 @@ public sealed class PeerAddressCheckTests : IDisposable
         using var elsewhere = authority.Sign("peer", null, "192.0.2.1");
         var options = new TlsOptions { FlagPrefix = "peer-", DialCertFile = "given" };
         var from = IPAddress.Parse("192.0.2.9");
-        Assert.Null(await PeerAddressCheck.RefusalAsync(nameless, from, options, Cancellation));
+        Assert.Null(await PeerAddressValidator.RefusalAsync(nameless, from, options, Cancellation));
         Assert.Contains(
             "(192.0.2.1) is 192.0.2.9; let members come from there with --peer-skip-client-san-verification",
-            await PeerAddressCheck.RefusalAsync(elsewhere, from, options, Cancellation),
+            await PeerAddressValidator.RefusalAsync(elsewhere, from, options, Cancellation),
             StringComparison.Ordinal
         );
     }
@@ -31,7 +31,7 @@ public sealed class PeerAddressCheckTests : IDisposable
     [InlineData(false, "*.example.com", "example.com")]
     [InlineData(false, "*.example.com", "s2.badexample.com")]
     public void An_address_may_have_the_name_in_the_certificate(bool expected, string host, string name) =>
-        Assert.Equal(expected, PeerAddressCheck.Names(host, name));
+        Assert.Equal(expected, PeerAddressValidator.Names(host, name));
 
     public void Dispose() => authority.Dispose();
 

@@ -1,14 +1,14 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Store.Trust;
+using Store.Tls;
 using Xunit;
 
 namespace Store.Server.Tests;
 
-public sealed class TrustedChainTests
+public sealed class ChainValidatorTests
 {
-    const string Clients = TrustedChain.ForClients,
-        Servers = TrustedChain.ForServers;
+    const string Clients = ChainValidator.ClientAuth,
+        Servers = ChainValidator.ServerAuth;
 
     static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
 
@@ -18,48 +18,48 @@ public sealed class TrustedChainTests
     [Fact]
     public void A_certificate_of_the_authority_is_trusted_with_all_that_stands_between()
     {
-        Assert.Equal(ChainFlaw.None, Judge(Root.Sign(), [Root]));
-        Assert.Equal(ChainFlaw.None, Judge(Middle.Sign(), [Root], Middle));
-        Assert.Equal(ChainFlaw.Untrusted, Judge(Middle.Sign(), [Root]));
-        Assert.Equal(ChainFlaw.Untrusted, Judge(new Issuer("other", null).Sign(), [Root]));
+        Assert.Equal(ChainError.None, Judge(Root.Sign(), [Root]));
+        Assert.Equal(ChainError.None, Judge(Middle.Sign(), [Root], Middle));
+        Assert.Equal(ChainError.Untrusted, Judge(Middle.Sign(), [Root]));
+        Assert.Equal(ChainError.Untrusted, Judge(new Issuer("other", null).Sign(), [Root]));
     }
 
     [Fact]
     public void An_intermediate_authority_is_enough_whether_its_own_is_shown_or_not()
     {
-        Assert.Equal(ChainFlaw.None, Judge(Middle.Sign(), [Middle]));
-        Assert.Equal(ChainFlaw.None, Judge(Middle.Sign(), [Middle], Root));
-        Assert.Equal(ChainFlaw.Untrusted, Judge(Root.Sign(), [Middle], Root));
+        Assert.Equal(ChainError.None, Judge(Middle.Sign(), [Middle]));
+        Assert.Equal(ChainError.None, Judge(Middle.Sign(), [Middle], Root));
+        Assert.Equal(ChainError.Untrusted, Judge(Root.Sign(), [Middle], Root));
     }
 
     [Fact]
     public void Whoever_is_no_authority_signs_for_nobody()
     {
         var leaf = new Issuer("leaf", Root, isAuthority: false);
-        Assert.NotEqual(ChainFlaw.None, Judge(leaf.Sign(), [Root], leaf));
-        Assert.NotEqual(ChainFlaw.None, Judge(leaf.Sign(), [leaf]));
+        Assert.NotEqual(ChainError.None, Judge(leaf.Sign(), [Root], leaf));
+        Assert.NotEqual(ChainError.None, Judge(leaf.Sign(), [leaf]));
     }
 
     [Fact]
     public void Dates_count_for_the_certificate_and_for_every_authority_up_to_the_trusted_one()
     {
-        Assert.Equal(ChainFlaw.OutOfDate, Judge(Root.Sign(days: -1), [Root]));
+        Assert.Equal(ChainError.Expired, Judge(Root.Sign(days: -1), [Root]));
         var expired = new Issuer("expired", Root, days: -1);
-        Assert.Equal(ChainFlaw.OutOfDate, Judge(expired.Sign(), [Root], expired));
-        Assert.Equal(ChainFlaw.OutOfDate, Judge(expired.Sign(), [expired]));
+        Assert.Equal(ChainError.Expired, Judge(expired.Sign(), [Root], expired));
+        Assert.Equal(ChainError.Expired, Judge(expired.Sign(), [expired]));
         var old = new Issuer("old", null, days: -1);
-        Assert.Equal(ChainFlaw.OutOfDate, Judge(old.Sign(), [old]));
+        Assert.Equal(ChainError.Expired, Judge(old.Sign(), [old]));
     }
 
     [Fact]
     public void A_servers_certificate_is_no_clients_and_the_other_way_round()
     {
-        Assert.Equal(ChainFlaw.WrongUse, Judge(Root.Sign(purposes: Servers), [Root]));
-        Assert.Equal(ChainFlaw.None, Judge(Root.Sign(purposes: [Servers, Clients]), [Root]));
-        var policy = TrustedChain.Policy([Root.Certificate], Servers);
+        Assert.Equal(ChainError.WrongUsage, Judge(Root.Sign(purposes: Servers), [Root]));
+        Assert.Equal(ChainError.None, Judge(Root.Sign(purposes: [Servers, Clients]), [Root]));
+        var policy = ChainValidator.Policy([Root.Certificate], Servers);
         Assert.Equal(
-            ChainFlaw.WrongUse,
-            TrustedChain.Judge(Root.Sign(purposes: Clients), policy, [Root.Certificate]).Flaw
+            ChainError.WrongUsage,
+            ChainValidator.Validate(Root.Sign(purposes: Clients), policy, [Root.Certificate]).Error
         );
     }
 
@@ -73,12 +73,12 @@ public sealed class TrustedChainTests
         Issuer[] both = [new("authority", null), new("authority", null)];
         foreach (var issuer in both)
         {
-            Assert.Equal(ChainFlaw.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey), both));
-            Assert.Equal(ChainFlaw.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey), [.. both.Reverse()]));
+            Assert.Equal(ChainError.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey), both));
+            Assert.Equal(ChainError.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey), [.. both.Reverse()]));
         }
 
-        Assert.Equal(ChainFlaw.Untrusted, Judge(both[0].Sign(saysWhoseKey: saysWhoseKey), [both[1]]));
-        Assert.Equal(ChainFlaw.Untrusted, Judge(new Issuer("authority", null).Sign(saysWhoseKey: saysWhoseKey), both));
+        Assert.Equal(ChainError.Untrusted, Judge(both[0].Sign(saysWhoseKey: saysWhoseKey), [both[1]]));
+        Assert.Equal(ChainError.Untrusted, Judge(new Issuer("authority", null).Sign(saysWhoseKey: saysWhoseKey), both));
     }
 
     [Fact]
@@ -86,8 +86,8 @@ public sealed class TrustedChainTests
     {
         Issuer[] crowd = [.. Enumerable.Range(0, 300).Select(_ => new Issuer("authority", null))];
         X509Certificate2Collection authorities = [.. crowd.Select(issuer => issuer.Certificate)];
-        var policy = TrustedChain.Policy(authorities, Clients);
-        var verdict = TrustedChain.Judge(new Issuer("authority", null).Sign(), policy, authorities);
+        var policy = ChainValidator.Policy(authorities, Clients);
+        var verdict = ChainValidator.Validate(new Issuer("authority", null).Sign(), policy, authorities);
         Assert.False(verdict.IsTrusted);
         Assert.Contains("300 of the trusted authorities share their names", verdict.Reason, StringComparison.Ordinal);
     }
@@ -99,30 +99,30 @@ public sealed class TrustedChainTests
     public void A_certificate_may_have_the_name_of_its_authority(bool saysWhoseKey)
     {
         var issuer = new Issuer("etcd", null);
-        Assert.Equal(ChainFlaw.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [issuer]));
-        Assert.Equal(ChainFlaw.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [Root, issuer]));
+        Assert.Equal(ChainError.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [issuer]));
+        Assert.Equal(ChainError.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [Root, issuer]));
         Assert.Equal(
-            ChainFlaw.OutOfDate,
+            ChainError.Expired,
             Judge(issuer.Sign(days: -1, saysWhoseKey: saysWhoseKey, name: "etcd"), [issuer])
         );
         Assert.Equal(
-            ChainFlaw.WrongUse,
+            ChainError.WrongUsage,
             Judge(issuer.Sign(saysWhoseKey: saysWhoseKey, name: "etcd", purposes: Servers), [issuer])
         );
         var stranger = new Issuer("etcd", null);
-        Assert.Equal(ChainFlaw.Untrusted, Judge(stranger.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [issuer]));
-        Assert.Equal(ChainFlaw.Untrusted, Judge(stranger.Certificate, [issuer]));
+        Assert.Equal(ChainError.Untrusted, Judge(stranger.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [issuer]));
+        Assert.Equal(ChainError.Untrusted, Judge(stranger.Certificate, [issuer]));
         var leaf = new Issuer("etcd", issuer, isAuthority: false);
-        Assert.NotEqual(ChainFlaw.None, Judge(leaf.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [leaf]));
+        Assert.NotEqual(ChainError.None, Judge(leaf.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [leaf]));
     }
 
-    static ChainFlaw Judge(X509Certificate2 certificate, Issuer[] trusted, params Issuer[] sent)
+    static ChainError Judge(X509Certificate2 certificate, Issuer[] trusted, params Issuer[] sent)
     {
         X509Certificate2Collection authorities = [.. trusted.Select(issuer => issuer.Certificate)];
-        var policy = TrustedChain.Policy(authorities, Clients);
+        var policy = ChainValidator.Policy(authorities, Clients);
         foreach (var issuer in sent)
             policy.ExtraStore.Add(issuer.Certificate);
-        return TrustedChain.Judge(certificate, policy, authorities).Flaw;
+        return ChainValidator.Validate(certificate, policy, authorities).Error;
     }
 
     sealed class Issuer

@@ -2,15 +2,15 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Store.Protocol;
-using Store.Trust;
+using Store.Tls;
 
 namespace Store.Server;
 
 /// <summary>
-/// A certificate of this member's own making, kept in the data directory as etcd keeps it: fixtures/client or
-/// fixtures/peer, cert.pem and key.pem. Made when there is none, or when the one there has expired.
+/// The certificate of --auto-tls and --peer-auto-tls. As in etcd, it is stored as cert.pem and key.pem in
+/// fixtures/client or fixtures/peer of the data directory. It is created if it is missing or expired.
 /// </summary>
-static class SelfSignedFiles
+static class SelfSignedCertificate
 {
     /// <summary>The options with files in place of the wish for them.</summary>
     /// <exception cref="ConfigurationException">The data directory cannot be written.</exception>
@@ -63,7 +63,7 @@ static class SelfSignedFiles
         );
         request.CertificateExtensions.Add(
             new X509EnhancedKeyUsageExtension(
-                [new(TrustedChain.ForServers), new(TrustedChain.ForClients)],
+                [new(ChainValidator.ServerAuth), new(ChainValidator.ClientAuth)],
                 critical: false
             )
         );

@@ -1,10 +1,12 @@
 using System.Security.Cryptography.X509Certificates;
-using Store.Trust;
+using Store.Tls;
 
 namespace Store.Server;
 
-/// <summary>Judges the certificate of the other side: authority, dates, purpose, revocation, allowed names.</summary>
-static class CertificateCheck
+/// <summary>
+/// Validates the remote side's certificate: CA, validity period, key usage, revocation and allowed names.
+/// </summary>
+static class CertificateValidator
 {
     /// <summary>Why the certificate is refused; null when it holds.</summary>
     public static string? Refusal(
@@ -17,10 +19,10 @@ static class CertificateCheck
         if (certificate is null || chain is null)
             return "tls: client didn't provide a certificate";
         var whose = $"certificate of \"{certificate.Subject}\" (serial {certificate.SerialNumber.ToLowerInvariant()})";
-        var verdict = TrustedChain.Judge(chain, material.Authorities);
+        var verdict = ChainValidator.Validate(chain, material.Authorities);
         if (!verdict.IsTrusted)
             return "tls: failed to verify certificate: "
-                + (verdict.Flaw == ChainFlaw.Untrusted ? "x509: certificate signed by unknown authority: " : "")
+                + (verdict.Error == ChainError.Untrusted ? "x509: certificate signed by unknown authority: " : "")
                 + $"{whose}: {verdict.Reason}";
         if (verdict.Path.FirstOrDefault(material.Revoked.Holds) is { } revoked)
             return ReferenceEquals(revoked, verdict.Path[0])

@@ -4,20 +4,20 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
-using Store.Trust;
+using Store.Tls;
 
 namespace Store.Server;
 
 /// <summary>Opens HTTP connections to other members, through a forward proxy if the environment names one. With TLS it
 /// presents this member's certificate and verifies the peer's, using the files as they are on disk now.</summary>
-/// <param name="keyring">Null: no certificate of its own, and the system's CAs.</param>
+/// <param name="certificates">Null: no certificate of its own, and the system's CAs.</param>
 /// <param name="from">The source address; null lets the system choose.</param>
-sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
+sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger logger)
 {
     readonly Lock gate = new();
     readonly Dictionary<string, string> complaints = new(StringComparer.Ordinal);
 
-    public ForwardProxies Proxies { get; init; } = ForwardProxies.None;
+    public ProxyRules Proxies { get; init; } = ProxyRules.None;
 
     /// <summary>Opens a TCP connection from the configured source address.</summary>
     public async Task<NetworkStream> ConnectAsync(DnsEndPoint to, CancellationToken cancellationToken)
@@ -104,12 +104,12 @@ sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
     {
         if (!Uri.TryCreate(peerUrl, UriKind.Absolute, out var url))
             return false;
-        if (url.Scheme is "http" or "unix" || keyring is { Options.SelfSigned: true })
+        if (url.Scheme is "http" or "unix" || certificates is { Options.SelfSigned: true })
             return true;
-        if (certificate is null || keyring is null)
+        if (certificate is null || certificates is null)
             return false;
         // With these options, the certificates that members dial with are not expected to name their hosts.
-        return keyring.Options is { SkipClientSanVerification: true } or { DialCertFile.Length: > 0 }
+        return certificates.Options is { SkipClientSanVerification: true } or { DialCertFile.Length: > 0 }
             || UnixSockets.IsUnix(url)
             || (Uri.CheckHostName(url.IdnHost) != UriHostNameType.Unknown && certificate.MatchesHostname(url.IdnHost));
     }
@@ -126,7 +126,7 @@ sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
             MaxResponseDrainSize = 0,
-            ConnectTimeout = TlsListening.HandshakeTimeMax,
+            ConnectTimeout = TlsOptions.HandshakeTimeout,
             ConnectCallback = async (context, cancellationToken) =>
                 UnixSockets.EndPointOf(url) is { } file
                     ? await ConnectToFileAsync(file, cancellationToken)
@@ -160,17 +160,17 @@ sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
     SslClientAuthenticationOptions OptionsFor(Uri url, Action<string> reject)
     {
         var options = new SslClientAuthenticationOptions { TargetHost = url.DnsSafeHost, AllowTlsResume = false };
-        if (keyring is null)
+        if (certificates is null)
             return options;
-        var material = keyring.Current;
+        var material = certificates.Current;
         options.ClientCertificateContext = material.Dialled;
-        options.EnabledSslProtocols = keyring.Options.Protocols;
-        options.CipherSuitesPolicy = keyring.Suites;
-        options.CertificateChainPolicy = TrustedChain.Policy(material.Authorities, TrustedChain.ForServers);
+        options.EnabledSslProtocols = certificates.Options.Protocols;
+        options.CipherSuitesPolicy = certificates.Suites;
+        options.CertificateChainPolicy = ChainValidator.Policy(material.Authorities, ChainValidator.ServerAuth);
         options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
         {
             if (
-                keyring.Options.SelfSigned
+                certificates.Options.SelfSigned
                 || RefusalOf(url, certificate as X509Certificate2, chain, errors, material) is not { } refusal
             )
                 return true;
@@ -188,7 +188,7 @@ sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
         TlsMaterial material
     )
     {
-        if (CertificateCheck.Refusal(certificate, chain, material, keyring!.Options) is { } refusal)
+        if (CertificateValidator.Refusal(certificate, chain, material, certificates!.Options) is { } refusal)
             return refusal;
         // A file has no name that could stand in a certificate.
         return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) && !UnixSockets.IsUnix(url)
@@ -199,13 +199,13 @@ sealed class TlsDialing(TlsKeyring? keyring, IPAddress? from, ILogger logger)
     void Rejected(Uri url, string reason)
     {
         if (IsNews(url, reason))
-            Log.ConnectionRejected(logger, "peer", url.Authority, "", reason, unsaid: 0);
+            TlsLog.ConnectionRejected(logger, "peer", url.Authority, "", reason, unsaid: 0);
     }
 
     string RefusedBy(Uri url, string reason)
     {
         if (IsNews(url, reason))
-            Log.PeerRefused(logger, url.Authority, reason);
+            TlsLog.PeerRefused(logger, url.Authority, reason);
         return reason;
     }
 

@@ -5,15 +5,14 @@ using Store.Protocol;
 namespace Store.Server;
 
 /// <summary>
-/// The certificates, keys, authorities and revocation lists of one kind of connection, as they are on disk now. Every
-/// handshake looks at the files anew, so that rotating any of them needs neither a restart nor a signal, and
-/// connections that are open stay so.
+/// The current certificates, keys, CAs and revocation lists of either client or peer connections. Every handshake
+/// rereads the files, so rotation needs no restart or signal, and open connections are unaffected.
 /// </summary>
 /// <remarks>
 /// The contents are compared and not the times: a secret mounted by Kubernetes changes by a symbolic link further up,
 /// and copies keep times. A few kilobytes from the page cache are nothing beside a handshake's arithmetic.
 /// </remarks>
-sealed class TlsKeyring
+sealed class CertificateStore
 {
     readonly ILogger logger;
     readonly TimeProvider time;
@@ -22,7 +21,7 @@ sealed class TlsKeyring
     TlsMaterial material;
     string? complaint;
 
-    TlsKeyring(TlsOptions options, TlsFiles files, TimeProvider time, ILogger logger)
+    CertificateStore(TlsOptions options, TlsFiles files, TimeProvider time, ILogger logger)
     {
         (Options, this.files, this.time, this.logger) = (options, files, time, logger);
         material = TlsMaterial.Read(options, files);
@@ -35,14 +34,14 @@ sealed class TlsKeyring
     public CipherSuitesPolicy? Suites { get; }
 
     /// <exception cref="ConfigurationException">A file cannot be used.</exception>
-    public static TlsKeyring Open(TlsOptions options, TimeProvider time, ILogger logger)
+    public static CertificateStore Open(TlsOptions options, TimeProvider time, ILogger logger)
     {
-        var keyring = new TlsKeyring(options, TlsFiles.Read(options), time, logger);
+        var certificates = new CertificateStore(options, TlsFiles.Read(options), time, logger);
         // Not refused: whoever starts a member again must not lose it to an old certificate, and a new one is taken
         // without another start.
-        if (keyring.Expiry(keyring.material) is { } expiry)
-            Log.CertificateOutOfDate(logger, expiry);
-        return keyring;
+        if (certificates.Expiry(certificates.material) is { } expiry)
+            TlsLog.CertificateOutOfDate(logger, expiry);
+        return certificates;
     }
 
     /// <summary>For the next handshake. Files that do not fit together, as while somebody writes them, leave the last
@@ -61,7 +60,7 @@ sealed class TlsKeyring
                 catch (ConfigurationException exception)
                 {
                     if (complaint != exception.Message)
-                        Log.CertificatesKept(logger, exception.Message);
+                        TlsLog.CertificatesKept(logger, exception.Message);
                     complaint = exception.Message;
                 }
 
@@ -79,7 +78,7 @@ sealed class TlsKeyring
         if (Expiry(next) is { } expiry && Expiry(material) is null)
             throw new ConfigurationException(expiry);
         (files, material) = (read, next);
-        Log.CertificatesReloaded(
+        TlsLog.CertificatesReloaded(
             logger,
             Options.CertFile,
             next.Served.TargetCertificate.Subject,

@@ -68,13 +68,13 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
     public long Accepted => Volatile.Read(ref accepted);
 
     /// <summary>For the client ports.</summary>
-    public static ConnectionLimit ForClients(MemoryBudget memory, TimeProvider time, ILogger logger) =>
-        new(memory.Connections, Descriptors() / 8 * 5, time, logger) { PauseMax = TimeSpan.FromSeconds(3) };
+    public static ConnectionLimit ForClients(long connectionBytes, TimeProvider time, ILogger logger) =>
+        new(connectionBytes, Descriptors() / 8 * 5, time, logger) { PauseMax = TimeSpan.FromSeconds(3) };
 
     /// <summary>For the peer ports, or for the metrics ports. Each has its own, so clients cannot crowd them out. With
     /// both, a quarter of the descriptors remains for files: a member that cannot open one exits.</summary>
-    public static ConnectionLimit ForOperations(MemoryBudget memory, TimeProvider time, ILogger logger) =>
-        new(Math.Clamp(memory.Connections / 8, 4 << 20, 32 << 20), Descriptors() / 16, time, logger);
+    public static ConnectionLimit ForOperations(long connectionBytes, TimeProvider time, ILogger logger) =>
+        new(Math.Clamp(connectionBytes / 8, 4 << 20, 32 << 20), Descriptors() / 16, time, logger);
 
     /// <summary>
     /// Call before accepting. A burst that is being worked off then waits in the kernel's backlog. That backlog is not
@@ -260,7 +260,7 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
         if (!warnings.MaySay())
             return;
         var busiest = (open.Count > pending.Count ? open : pending).Largest?.First!.Value.Source;
-        Log.ConnectionLimitReached(logger, open.Count, pending.Count, bytesMax, descriptorsMax, $"{busiest}");
+        ConnectionLog.ConnectionLimitReached(logger, open.Count, pending.Count, bytesMax, descriptorsMax, $"{busiest}");
     }
 
     /// <summary>The runtime has raised the soft limit to the hard one.</summary>
@@ -274,20 +274,4 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
         var soft = limits[Line.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0];
         return int.TryParse(soft, CultureInfo.InvariantCulture, out var most) ? most : int.MaxValue;
     }
-}
-
-static partial class Log
-{
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "connection limit reached; raise the memory budget or the limit of open files"
-    )]
-    public static partial void ConnectionLimitReached(
-        ILogger logger,
-        int open,
-        int pending,
-        long bytesMax,
-        int descriptorsMax,
-        string busiestAddress
-    );
 }

@@ -8,19 +8,17 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
-using Store.Trust;
+using Store.Tls;
 
 namespace Store.Server;
 
-/// <summary>TLS in front of a listener. What is checked is checked here, for every listener alike (GHSA-3wh4-j44w-pg92
-/// was a listener that was forgotten).</summary>
+/// <summary>
+/// Adds TLS to a listener. Every listener goes through the same checks here (GHSA-3wh4-j44w-pg92 was a listener that
+/// skipped them).
+/// </summary>
 /// <param name="side">"client" or "peer", for the log.</param>
-sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
+sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger logger)
 {
-    /// <summary>A slower handshake is cut off (GHSA-6vch-q96h-7gc3), later in a burst
-    /// (<see cref="ReadDeadline"/>).</summary>
-    public static readonly TimeSpan HandshakeTimeMax = TimeSpan.FromSeconds(5);
-
     readonly LineRate rejections = new(TimeProvider.System);
     readonly LineRate abandonments = new(TimeProvider.System);
 
@@ -43,19 +41,19 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
     {
         var connection = context.Connection;
         connection.Features.Get<Handshake>()!.ServerName = context.ClientHelloInfo.ServerName;
-        var material = keyring.Current;
+        var material = certificates.Current;
         var options = new SslServerAuthenticationOptions
         {
             ServerCertificateContext = material.Served,
-            EnabledSslProtocols = keyring.Options.Protocols,
-            CipherSuitesPolicy = keyring.Suites,
+            EnabledSslProtocols = certificates.Options.Protocols,
+            CipherSuitesPolicy = certificates.Suites,
             // A resumed session would carry a certificate that may have been revoked since.
             AllowTlsResume = false,
         };
-        if (!keyring.Options.AsksForCertificate)
+        if (!certificates.Options.AsksForCertificate)
             return options;
         options.ClientCertificateRequired = true;
-        options.CertificateChainPolicy = TrustedChain.Policy(material.Authorities, TrustedChain.ForClients);
+        options.CertificateChainPolicy = ChainValidator.Policy(material.Authorities, ChainValidator.ClientAuth);
         options.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
             Judge(connection, certificate as X509Certificate2, chain, material);
         return options;
@@ -63,7 +61,7 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
 
     bool Judge(ConnectionContext connection, X509Certificate2? certificate, X509Chain? chain, TlsMaterial material)
     {
-        var refusal = CertificateCheck.Refusal(certificate, chain, material, keyring.Options);
+        var refusal = CertificateValidator.Refusal(certificate, chain, material, certificates.Options);
         var handshake = connection.Features.Get<Handshake>()!;
         if (refusal is not null)
             handshake.Refusal = refusal;
@@ -88,7 +86,7 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
     /// <summary>Peers only: clients come from anywhere.</summary>
     async Task<string?> AddressRefusalAsync(ConnectionContext connection)
     {
-        if (keyring.Options is not { FlagPrefix: "peer-", AsksForCertificate: true })
+        if (certificates.Options is not { FlagPrefix: "peer-", AsksForCertificate: true })
             return null;
         if (
             connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not { } certificate
@@ -96,10 +94,10 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
         )
             return null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
-        limit.CancelAfter(HandshakeTimeMax);
+        limit.CancelAfter(TlsOptions.HandshakeTimeout);
         try
         {
-            return await PeerAddressCheck.RefusalAsync(certificate, from, keyring.Options, limit.Token);
+            return await PeerAddressValidator.RefusalAsync(certificate, from, certificates.Options, limit.Token);
         }
         catch (OperationCanceledException)
         {
@@ -118,7 +116,7 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
             started = Stopwatch.GetTimestamp();
             using var deadline = handshake.Deadline = new(
                 slot,
-                HandshakeTimeMax,
+                TlsOptions.HandshakeTimeout,
                 connection.Abort,
                 TimeProvider.System
             );
@@ -130,12 +128,12 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
         if (handshake.Refusal is { } refusal)
         {
             if (rejections.MaySay(out var rejected))
-                Log.ConnectionRejected(
+                TlsLog.ConnectionRejected(
                     logger,
                     side,
                     address,
-                    AuditLineLimits.Unauthorized.Shorten(handshake.ServerName),
-                    AuditedRequest.Shorten(refusal),
+                    Truncate(handshake.ServerName, 128),
+                    Truncate(refusal, 1024),
                     rejected
                 );
             return;
@@ -144,7 +142,7 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
         var took = Stopwatch.GetElapsedTime(started);
         if (!abandonments.MaySay(out var abandoned))
             return;
-        Log.HandshakeUnfinished(
+        TlsLog.HandshakeUnfinished(
             logger,
             side,
             address,
@@ -156,6 +154,9 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
             abandoned
         );
     }
+
+    /// <summary>The client chooses this text, so its length in the log is bounded.</summary>
+    static string Truncate(string text, int length) => text.Length <= length ? text : text[..length] + "...";
 
     /// <summary>The ClientHello is buffered, so the signature is computed before <paramref name="next"/> returns. The
     /// turn ends there: a client that is distant or slow on purpose holds up no other.</summary>
@@ -173,7 +174,7 @@ sealed class TlsListening(TlsKeyring keyring, string side, ILogger logger)
 
     static async Task<bool> HasClientHelloAsync(ConnectionContext connection, Handshake handshake)
     {
-        using var deadline = handshake.Deadline = FirstBytes.Deadline(connection, HandshakeTimeMax);
+        using var deadline = handshake.Deadline = FirstBytes.Deadline(connection, TlsOptions.HandshakeTimeout);
         try
         {
             return await FirstBytes.ClientHelloAsync(connection.Transport.Input, CancellationToken.None);

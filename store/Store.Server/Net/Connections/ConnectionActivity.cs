@@ -2,8 +2,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Store.Server;
 
-/// <summary>What a connection is used for.</summary>
-sealed class ConnectionUse
+/// <summary>
+/// Counts the requests on a connection, so that <see cref="ConnectionLimit"/> can find idle connections.
+/// </summary>
+sealed class ConnectionActivity
 {
     int running;
     int arriving;

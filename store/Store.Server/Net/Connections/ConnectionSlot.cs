@@ -11,7 +11,7 @@ sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext connection)
     /// <summary>The remote address. For IPv6 it is the /64 network, since one client has all of it.</summary>
     public IPAddress Source { get; } = SourceOf(connection.RemoteEndPoint);
 
-    public ConnectionUse Use { get; } = new();
+    public ConnectionActivity Use { get; } = new();
 
     /// <summary>The connections that existed when this one was accepted, and all that were accepted since.</summary>
     public long OtherConnections => limit.Accepted - ClosedBefore - 1;

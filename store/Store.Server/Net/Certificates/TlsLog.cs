@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Store.Server;
 
-static partial class Log
+static partial class TlsLog
 {
     [LoggerMessage(
         Level = LogLevel.Error,
@@ -53,4 +53,7 @@ static partial class Log
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "certificates are given but nothing is served with them")]
     public static partial void CertificatesUnused(ILogger logger, string reason);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "peer refused the connection")]
+    public static partial void PeerRefused(ILogger logger, string peer, string reason);
 }

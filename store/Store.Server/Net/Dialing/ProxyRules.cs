@@ -6,20 +6,20 @@ namespace Store.Server;
 /// HTTP_PROXY, HTTPS_PROXY and NO_PROXY for connections to peers, with the rules of Go and therefore of etcd. .NET's
 /// own rules would send loopback addresses, networks and subdomains in NO_PROXY to the proxy.
 /// </summary>
-sealed class ForwardProxies
+sealed class ProxyRules
 {
-    public static readonly ForwardProxies None = Read(_ => null);
+    public static readonly ProxyRules None = Read(_ => null);
 
     readonly Uri? http;
     readonly Uri? https;
     readonly string[] exceptions;
 
-    ForwardProxies(Uri? http, Uri? https, string[] exceptions) =>
+    ProxyRules(Uri? http, Uri? https, string[] exceptions) =>
         (this.http, this.https, this.exceptions) = (http, https, exceptions);
 
     /// <summary>As in Go, a value that is not a proxy URL is ignored.</summary>
     /// <param name="variable">Returns the value of an environment variable, or null.</param>
-    public static ForwardProxies Read(Func<string, string?> variable)
+    public static ProxyRules Read(Func<string, string?> variable)
     {
         string Value(string name) =>
             variable(name) is { Length: > 0 } value ? value : variable(name.ToLowerInvariant()) ?? "";

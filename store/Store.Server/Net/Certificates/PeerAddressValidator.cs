@@ -2,21 +2,20 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Store.Trust;
+using Store.Tls;
 
 namespace Store.Server;
 
 /// <summary>
-/// A peer's certificate is good only where it comes from: it must name the address of the connection,
-/// else a key stolen from one machine would open the cluster from any other.
-/// --peer-skip-client-san-verification turns that off.
+/// Requires a peer's certificate to name the source address of its connection, so that a stolen key is useless on other
+/// machines. --peer-skip-client-san-verification disables the check.
 /// </summary>
 /// <remarks>
 /// Where clients have certificates of the same authority, as with kubeadm, theirs are no way in: a member serves its
 /// peers, so that its certificate is one for servers, too. etcd takes one for clients alone. As in etcd a certificate
 /// that names nobody is good from everywhere.
 /// </remarks>
-static class PeerAddressCheck
+static class PeerAddressValidator
 {
     /// <summary>anyExtendedKeyUsage (RFC 5280 4.2.1.12).</summary>
     const string Any = "2.5.29.37.0";
@@ -57,7 +56,7 @@ static class PeerAddressCheck
 
     static bool IsForClientsOnly(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is { } purposes
-        && !purposes.EnhancedKeyUsages.Cast<Oid>().Any(purpose => purpose.Value is TrustedChain.ForServers or Any);
+        && !purposes.EnhancedKeyUsages.Cast<Oid>().Any(purpose => purpose.Value is ChainValidator.ServerAuth or Any);
 
     static bool IsWildcard(string host) => host.StartsWith("*.", StringComparison.Ordinal);
 

@@ -8,6 +8,10 @@ namespace Store.Server;
 /// nothing was given.</summary>
 public sealed record TlsOptions
 {
+    /// <summary>A slower handshake is aborted (GHSA-6vch-q96h-7gc3). <see cref="ReadDeadline"/> extends this during a
+    /// burst of connections.</summary>
+    public static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>What stands before the flags' names: empty for clients, "peer-" for peers.</summary>
     public required string FlagPrefix { get; init; }
     public string CertFile { get; init; } = "";
