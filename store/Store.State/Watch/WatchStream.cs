@@ -206,12 +206,18 @@ public sealed partial class WatchStream
         hub.Close(this);
     }
 
-    /// <summary>The state was replaced by one that stands lower. What the watchers have missed of it nobody can tell,
-    /// as after a compaction: their clients read anew.</summary>
+    /// <summary>
+    /// A rebuild has installed a state with a lower revision. The watchers may have received wrong events, so they are
+    /// canceled as if compacted, which makes their clients list again. As in etcd, the compact revision is never below
+    /// a watcher's position: a client that resumes there must not receive an event twice.
+    /// </summary>
     void LoseWatchers()
     {
-        foreach (var id in watchers.Keys)
-            notices.Add(new(WatchAnswerKind.Compacted, id, hub.Published) { CompactRevision = hub.Published });
+        foreach (var watcher in watchers.Values)
+        {
+            var resume = Max(watcher.Next, position.Next);
+            notices.Add(new(WatchAnswerKind.Compacted, watcher.Id, hub.Published) { CompactRevision = resume });
+        }
         DropAll();
         markers.Clear();
         StartAnew();

@@ -177,7 +177,7 @@ public sealed class WatchStreamTests
         var late = new WatchClient(hub, right);
         late.Create(WatchClient.Key("a"));
         hub.Publish(right.Revision, right);
-        Assert.Equal("0 created@2; 0 compacted@2 2", WatchClient.Words(late.Drain()));
+        Assert.Equal("0 created@2; 0 compacted@2 7", WatchClient.Words(late.Drain()));
         late.Create(WatchClient.Key("a"));
         Assert.Equal("1 created@2", WatchClient.Words(late.Drain()));
         right.Write(("a", "2"));
