@@ -47,7 +47,9 @@ sealed class Scenarios(World world)
 
     public void RequireSuccess(SimMember member, ulong request, StoreError error)
     {
-        if (transfersLeader && error != StoreError.None)
+        // A server's flow control makes clients wait before this bound. Simulated clients have none.
+        var isBackpressure = error == StoreError.TooManyRequests && MemoryCheck.IsFull(member.Replica, world.Options);
+        if (transfersLeader && error != StoreError.None && !isBackpressure)
             throw new SimulationFailureException(
                 $"a planned transfer failed request {request} at {member.Id}: {error}"
             );

@@ -28,6 +28,9 @@ static class MemoryCheck
             }
             : replica;
 
+    public static bool IsFull(Replica replica, SimulationOptions options) =>
+        IsTight(options) && replica.PendingBytes >= PendingBytes;
+
     public static void Check(Replica replica)
     {
         Require(replica, "log", replica.LogMemoryBytes, LogBytes + 2 * BatchBytes);
