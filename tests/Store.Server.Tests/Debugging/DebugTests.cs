@@ -78,7 +78,8 @@ public sealed class DebugTests
         var requests = "";
         while (!requests.Contains("/v3lockpb.Lock/Lock", StringComparison.Ordinal))
             requests = await DebugAsync(store, "requests");
-        Assert.Contains("Requests that are running: 1\n", requests, StringComparison.Ordinal);
+        // The line goes on if the lock's key is still being written to the log.
+        Assert.Matches(@"Requests that are running: 1\b", requests);
         Assert.Contains("address 127.0.0.1", requests, StringComparison.Ordinal);
 
         Assert.Contains("log writer", await DebugAsync(store, "threads"), StringComparison.Ordinal);

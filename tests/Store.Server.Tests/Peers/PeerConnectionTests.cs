@@ -14,39 +14,43 @@ namespace Store.Server.Tests;
 public sealed class PeerConnectionTests
 {
     [Fact]
-    public async Task A_member_behind_a_cut_wire_catches_up_when_it_is_mended()
+    public async Task A_partitioned_member_catches_up_when_the_partition_ends()
     {
-        // Members 0 to 2; the others reach member 2 by the wire at the fourth port.
-        await using var cluster = await StartAsync(0, spare: 4);
-        await using var wire = new TcpProxy(new Uri(cluster.Url(3)).Port, new Uri(cluster.Url(2)).Port);
+        // One direction is enough for replication, so every member is behind a proxy, at the ports 3 to 5.
+        await using var cluster = await StartAsync(0, spare: 6);
+        await using TcpProxy toFirst = new(Port(3), Port(0)),
+            toSecond = new(Port(4), Port(1)),
+            toThird = new(Port(5), Port(2));
         ImmutableArray<InitialMember> members =
         [
-            new("m0", [cluster.Url(0)]),
-            new("m1", [cluster.Url(1)]),
-            new("m2", [cluster.Url(3)]),
+            new("m0", [cluster.Url(3)]),
+            new("m1", [cluster.Url(4)]),
+            new("m2", [cluster.Url(5)]),
         ];
         for (var i = 0; i < 3; i++)
         {
             var options = cluster.Options(i, []) with { InitialCluster = members };
-            await cluster.StartAsync(
-                i,
-                i == 2 ? options with { InitialAdvertisePeerUrls = [cluster.Url(3)] } : options
-            );
+            await cluster.StartAsync(i, options with { InitialAdvertisePeerUrls = [cluster.Url(3 + i)] });
         }
         await PutAsync(cluster[0], "before", "v");
         await UntilAsync(() => Count(cluster[2]) == 1, "the wire carries");
 
         for (var round = 1; round <= 2; round++)
         {
-            wire.Cut();
+            toThird.Cut();
+            toFirst.Cut(Uri.EscapeDataString(cluster.Url(5)));
+            toSecond.Cut(Uri.EscapeDataString(cluster.Url(5)));
+            Assert.Equal(StoreError.None, await cluster[0].Loop.ReadIndexAsync(Cancellation));
             for (var i = 0; i < 10; i++)
                 Assert.Equal(StoreError.None, (await PutAsync(cluster[0], $"{round}/{i}", "v")).Error);
             Assert.Equal(10 * round + 1, Count(cluster[0]));
-            Assert.True(Count(cluster[2]) < Count(cluster[0]));
-            wire.Mend();
+            Assert.Equal(10 * round - 9, Count(cluster[2]));
+            Array.ForEach([toFirst, toSecond, toThird], proxy => proxy.Mend());
             await UntilAsync(() => Count(cluster[2]) == 10 * round + 1, "the member has caught up");
         }
         Assert.Equal(StoreError.None, await cluster[2].Loop.ReadIndexAsync(Cancellation));
+
+        int Port(int index) => new Uri(cluster.Url(index)).Port;
     }
 
     /// <summary>TCP believes in it for a quarter of an hour.</summary>

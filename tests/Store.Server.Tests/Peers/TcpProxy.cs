@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 
 namespace Store.Server.Tests;
 
@@ -11,7 +12,7 @@ sealed class TcpProxy : IAsyncDisposable
     readonly Lock gate = new();
     readonly List<Wire> open = [];
     readonly Task accepting;
-    bool cut;
+    string? cut;
     bool drops;
 
     public TcpProxy(int port, int target)
@@ -22,15 +23,14 @@ sealed class TcpProxy : IAsyncDisposable
         accepting = AcceptAsync();
     }
 
-    /// <summary>Ends every connection and takes no new one.</summary>
-    public void Cut()
+    /// <summary>Closes all current and future connections whose first bytes contain the text.</summary>
+    public void Cut(string text = "")
     {
         lock (gate)
         {
-            cut = true;
-            foreach (var wire in open)
-                wire.Dispose();
-            open.Clear();
+            cut = text;
+            open.FindAll(IsCut).ForEach(wire => wire.Dispose());
+            open.RemoveAll(IsCut);
         }
     }
 
@@ -55,8 +55,10 @@ sealed class TcpProxy : IAsyncDisposable
     public void Mend()
     {
         lock (gate)
-            cut = false;
+            cut = null;
     }
+
+    bool IsCut(Wire wire) => cut is not null && wire.FirstBytes.Contains(cut, StringComparison.Ordinal);
 
     async Task AcceptAsync()
     {
@@ -74,15 +76,18 @@ sealed class TcpProxy : IAsyncDisposable
     async Task CarryAsync(TcpClient near)
     {
         using var wire = new Wire(near, new());
-        lock (gate)
-        {
-            if (cut)
-                return;
-            wire.IsSilent = drops;
-            open.Add(wire);
-        }
         try
         {
+            var first = new byte[4096];
+            var count = await near.Client.ReceiveAsync(first, SocketFlags.Peek);
+            wire.FirstBytes = Encoding.Latin1.GetString(first, 0, count);
+            lock (gate)
+            {
+                if (IsCut(wire))
+                    return;
+                wire.IsSilent = drops;
+                open.Add(wire);
+            }
             await wire.Far.ConnectAsync(IPAddress.Loopback, target);
             await Task.WhenAny(wire.CopyAsync(near, wire.Far), wire.CopyAsync(wire.Far, near));
         }
@@ -104,6 +109,7 @@ sealed class TcpProxy : IAsyncDisposable
     sealed record Wire(TcpClient Near, TcpClient Far) : IDisposable
     {
         public volatile bool IsSilent;
+        public string FirstBytes = "";
 
         public async Task CopyAsync(TcpClient from, TcpClient to)
         {
