@@ -69,9 +69,11 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
         var story = $"MEMORY_SEED={seed}\n{string.Join('\n', events.TakeLast(16))}\n{cluster.Logs()}";
         Assert.True(cgroups.Sum(cgroup => cgroup.Kills) == 0, $"The kernel killed a member. {story}");
         Assert.True(cluster.Members.All(member => member.IsRunning), $"A member exited. {story}");
-        Assert.All(cluster.Members, member =>
-            Assert.DoesNotContain("OutOfMemory", member.Log(), StringComparison.Ordinal)
-        );
+        var exhausted = cluster
+            .Members.SelectMany(member => member.Log().Split('\n'))
+            .Where(line => line.Contains(nameof(OutOfMemoryException), StringComparison.Ordinal))
+            .ToList();
+        Assert.True(exhausted is [], $"A heap was exhausted.\n{string.Join('\n', exhausted.Take(8))}\n{story}");
         Assert.True(await modest < UnservedMax, $"The modest client was not served for {await modest}. {story}");
         await cluster.WaitUntilReadyAsync(Token);
     }
@@ -185,7 +187,12 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
         }
     }
 
-    void Note(string what) => events.Enqueue($"{clock.Elapsed.TotalSeconds, 7:0.0} s  {what}");
+    void Note(string what)
+    {
+        var line = $"{clock.Elapsed.TotalSeconds, 7:0.0} s  {what}";
+        events.Enqueue(line);
+        output.WriteLine(line);
+    }
 
     /// <returns>False once the run has ended.</returns>
     static async Task<bool> SleepAsync(TimeSpan time, CancellationToken end)
