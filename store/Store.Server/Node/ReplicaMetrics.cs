@@ -5,7 +5,7 @@ namespace Store.Server;
 /// <summary>Gauges that are read off the member's state when somebody looks.</summary>
 static class ReplicaMetrics
 {
-    public static void Observe(ServerOptions options, MemberIdentity identity, ReplicaLoop loop, Func<StoreSize> size)
+    public static void Observe(ServerOptions options, MemberIdentity identity, INode loop, Func<StoreSize> size)
     {
         var id = identity.MemberId.ToString();
         Gauge("etcd_server_has_leader", "Whether or not a leader exists. 1 is existence, 0 is not.", () =>
@@ -125,14 +125,14 @@ static class ReplicaMetrics
     static void Constant(string name, string help, params (string, string)[] labels) =>
         StoreMetrics.Table.Add(name, "gauge", help, () => [new(Labels.Of(labels), 1)]);
 
-    static IEnumerable<Sample> ClusterVersion(ReplicaLoop loop) =>
+    static IEnumerable<Sample> ClusterVersion(INode loop) =>
         loop.View.Cluster.Version is { Length: > 0 } version
             ? [new(Labels.Of(("cluster_version", version[..version.LastIndexOf('.')])), 1)]
             : [];
 
     /// <param name="told">The labels of every alarm that was seen here. One that is gone stays with 0, as in
     /// etcd.</param>
-    static IEnumerable<Sample> Alarms(ReplicaLoop loop, ConcurrentDictionary<string, bool> told)
+    static IEnumerable<Sample> Alarms(INode loop, ConcurrentDictionary<string, bool> told)
     {
         var raised = loop
             .View.Cluster.Alarms.Select(alarm =>
@@ -147,7 +147,7 @@ static class ReplicaMetrics
         return told.Keys.Select(labels => new Sample(labels, raised.Contains(labels) ? 1 : 0));
     }
 
-    static IEnumerable<Sample> KnownPeers(ReplicaLoop loop, string local) =>
+    static IEnumerable<Sample> KnownPeers(INode loop, string local) =>
         loop
             .View.Cluster.Members.Keys.Select(id => id.ToString())
             .Select(id => new Sample(Labels.Of(("Local", local), ("Remote", id)), 1));

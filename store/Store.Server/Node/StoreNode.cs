@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Store.Protocol;
 using Store.Protocol.Replicated;
@@ -16,12 +17,12 @@ public sealed class StoreNode : IAsyncDisposable
 {
     static readonly TimeSpan PublishPause = TimeSpan.FromSeconds(1);
 
-    readonly ServerOptions options;
+    readonly NodeOptions options;
     readonly TimeProvider time;
     readonly ILogger logger;
     readonly DataDirectory data;
     readonly WriteAheadLog log;
-    readonly PeerTls tls;
+    readonly HttpDialer tls;
     readonly LogWriter writer;
     readonly EngineFlusher flusher;
     readonly PeerNetwork network;
@@ -33,7 +34,7 @@ public sealed class StoreNode : IAsyncDisposable
     readonly RebuildMaintenance upkeep;
     readonly CancellationTokenSource stopping = new();
     readonly TaskCompletionSource<NodeExit> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    PeerPort? port;
+    IAsyncDisposable? port;
     Task background = Task.CompletedTask;
 
     /// <summary>Ends when no replaced engine is open any more.</summary>
@@ -42,7 +43,7 @@ public sealed class StoreNode : IAsyncDisposable
     int disposed;
 
     /// <param name="storage">Not kept: its state must leave the memory when a snapshot replaces it.</param>
-    StoreNode(ServerOptions options, BootedStorage storage, PeerTls tls, TimeProvider time, ILogger logger)
+    StoreNode(NodeOptions options, BootedStorage storage, HttpDialer tls, TimeProvider time, ILogger logger)
     {
         (this.options, this.tls, this.time, this.logger) = (options, tls, time, logger);
         (data, log) = (storage.Data, storage.Log);
@@ -56,25 +57,25 @@ public sealed class StoreNode : IAsyncDisposable
             storage.State.View,
             time,
             index => Loop!.Post(replica => replica.EngineFlushed(index)),
-            failure => Log.IndexNotSaved(logger, failure.Message),
+            failure => NodeLog.IndexNotSaved(logger, failure.Message),
             Fail
         );
-        network = new(storage.ClusterId, storage.Self, options.InitialAdvertisePeerUrls, tls.Dialing, time, logger)
+        network = new(storage.ClusterId, storage.Self, options.InitialAdvertisePeerUrls, tls, time, logger)
         {
             Namespace = options.PeerNamespace,
             OutboxBytesMax = options.Memory.PeerOutbox,
             Validator = new(time, logger) { TxnOperationsMax = options.TxnOperationsMax },
         };
-        var replicaOptions = NodeOptions.Replica(options, storage.Self);
+        var replicaOptions = options.ToReplicaOptions(storage.Self);
         var replica = new Replica(replicaOptions, storage.Start, storage.State, new Random());
         if (storage.IsStateLost)
             replica.ReportStateLost();
-        Loop = new(replica, writer, network, NodeOptions.Loop(options), time, logger);
+        Loop = new(replica, writer, network, options, time, logger);
         upkeep = new(data, Loop, time, logger);
-        server = new(network, logger) { Questions = new(Loop) };
+        server = new(network, logger);
         snapshotOutbox = new(network, Loop, CreateSnapshot, replicaOptions.AwaitedLogBytes / 2, logger);
         snapshotInbox = new(storage.Data.Snapshots, Loop, storage.Self, time, logger);
-        server.Snapshots = snapshotInbox;
+
         Wire(storage.IsNew);
     }
 
@@ -102,8 +103,8 @@ public sealed class StoreNode : IAsyncDisposable
     public void GiveSpaceBack()
     {
         var (path, before, started) = (data.Path, Size, time.GetTimestamp());
-        Log.DefragmentStarting(logger);
-        Log.Defragmenting(
+        NodeLog.DefragmentStarting(logger);
+        NodeLog.Defragmenting(
             logger,
             path,
             before.AllocatedBytes,
@@ -113,7 +114,7 @@ public sealed class StoreNode : IAsyncDisposable
         );
         Volatile.Read(ref engine).Compact();
         var after = Size;
-        Log.Defragmented(
+        NodeLog.Defragmented(
             logger,
             path,
             after.AllocatedBytes - before.AllocatedBytes,
@@ -124,7 +125,7 @@ public sealed class StoreNode : IAsyncDisposable
             ByteSize.Of(after.InUseBytes),
             GoDuration.Format(time.GetElapsedTime(started))
         );
-        Log.DefragmentFinished(logger);
+        NodeLog.DefragmentFinished(logger);
     }
 
     void TellCompacted(Revision revision, TimeSpan took)
@@ -132,7 +133,7 @@ public sealed class StoreNode : IAsyncDisposable
         if (stopping.IsCancellationRequested)
             return;
         var size = Size;
-        Log.CompactionFinished(
+        NodeLog.CompactionFinished(
             logger,
             revision.Value,
             GoDuration.Format(took),
@@ -151,20 +152,21 @@ public sealed class StoreNode : IAsyncDisposable
     /// Starts from what is on disk, or as the flags say when there is nothing. Throws <see cref="BootException"/> or
     /// <see cref="StorageException"/> with one clear line. On return peers are served; a leader may not be there yet.
     /// </summary>
-    public static async Task<StoreNode> StartAsync(
-        ServerOptions options,
+    /// <param name="listen">Opens the peer port and routes upgrades to <see cref="ServePeerAsync"/>.</param>
+    internal static async Task<StoreNode> StartAsync(
+        NodeOptions options,
+        HttpDialer tls,
+        Func<StoreNode, Task<IAsyncDisposable>> listen,
         TimeProvider time,
         ILogger logger,
         CancellationToken cancellationToken
     )
     {
-        var tls = PeerTls.Open(options, time, logger);
-        PeerPort.RequireFree(options);
-        var storage = await BootedStorage.OpenAsync(options, tls.Dialing, time, logger, cancellationToken);
+        var storage = await BootedStorage.OpenAsync(options, tls, time, logger, cancellationToken);
         var node = new StoreNode(options, storage, tls, time, logger);
         try
         {
-            await node.RunAsync(storage, cancellationToken);
+            await node.RunAsync(storage, listen);
             return node;
         }
         catch
@@ -174,12 +176,23 @@ public sealed class StoreNode : IAsyncDisposable
         }
     }
 
+    /// <summary>Serves a request for <see cref="PeerHandshake.Path"/> until the connection ends.</summary>
+    public Task ServePeerAsync(HttpContext http) => server.ServeAsync(http);
+
+    /// <inheritdoc cref="ReplicaLoop.CompareContentAtLeaderAsync"/>
+    public Task<bool> CompareContentAsync(CancellationToken cancellationToken) =>
+        Loop.CompareContentAtLeaderAsync(cancellationToken);
+
     void Wire(bool isNew)
     {
         network.Reached = id => Loop.Post(replica => replica.ReportConnected(id));
         network.Unreachable = id => Loop.Post(replica => replica.ReportUnreachable(id));
         network.Received = Loop.Receive;
-        network.DialBacks.Serve = server.ServeChannelAsync;
+        var requests = new PeerRpcHandler(Loop);
+        network.ServeChannel = (from, channel, input, output, closed) =>
+            channel == PeerChannel.Snapshot
+                ? snapshotInbox.ReceiveAsync(from, input, output, closed)
+                : requests.ServeAsync(input, output, closed);
         if (isNew)
             Guard();
         network.ToldRemoved = () => End(Removal);
@@ -201,12 +214,12 @@ public sealed class StoreNode : IAsyncDisposable
 
     void Guard()
     {
-        var guard = new BootstrapGuard(options, network, tls.Dialing, Loop, Fail, stopping.Token);
+        var guard = new BootstrapGuard(options, network, tls, Loop, Fail, stopping.Token);
         network.Received = guard.Receive;
         Loop.LeadershipChanged += _ => guard.End();
     }
 
-    async Task RunAsync(BootedStorage storage, CancellationToken cancellationToken)
+    async Task RunAsync(BootedStorage storage, Func<StoreNode, Task<IAsyncDisposable>> listen)
     {
         // Who a member that joins for the first time must reach stands in nobody's log yet but the others'.
         foreach (var member in storage.KnownMembers.Where(member => member.Id != storage.Self))
@@ -215,16 +228,8 @@ public sealed class StoreNode : IAsyncDisposable
         var known = storage.State.View.Cluster;
         var others = known.Members.Keys.Where(id => id != storage.Self);
         network.Follow(options.ForceNewCluster ? known with { Members = known.Members.RemoveRange(others) } : known);
-        port = await PeerPort.OpenAsync(
-            options,
-            tls.Listening,
-            server,
-            storage.ClusterId,
-            Loop,
-            logger,
-            cancellationToken
-        );
-        Log.MemberStarting(logger, storage.Self.ToString(), storage.ClusterId.ToString("x"));
+        port = await listen(this);
+        NodeLog.MemberStarting(logger, storage.Self.ToString(), storage.ClusterId.ToString("x"));
         news.Tell(storage.State.View.Cluster);
         writer.Start();
         flusher.Start();
@@ -302,12 +307,11 @@ public sealed class StoreNode : IAsyncDisposable
                 };
                 attributes.ClientUrls.AddRange(options.AdvertiseClientUrls);
                 // Without a leader the answer takes seconds, and the shutdown must not wait for it.
-                var reply = await Loop.ProposeAsync(new() { MemberAttributes = attributes }, stopping.Token)
-                    .WaitAsync(stopping.Token);
+                var reply = await Loop.ProposeAsync(new() { MemberAttributes = attributes }).WaitAsync(stopping.Token);
                 if (reply.Error == StoreError.Stopped)
                     return;
                 if (reply.Error == StoreError.None && IsPublished())
-                    Log.AttributesPublished(
+                    NodeLog.AttributesPublished(
                         logger,
                         Identity.MemberId.ToString(),
                         $"{{Name:{options.Name} ClientURLs:[{string.Join(' ', options.AdvertiseClientUrls)}]}}",
@@ -341,15 +345,15 @@ public sealed class StoreNode : IAsyncDisposable
             using var installing = received;
             StoreMetrics.SnapshotsApplying.Set(1);
             var (started, metadata) = (time.GetTimestamp(), received.Metadata);
-            var installed = data.Snapshots.Install(received, NodeOptions.Rocks(options, logger));
+            var installed = data.Snapshots.Install(received, StorageOptions.Rocks(options, logger));
             var replaced = Interlocked.Exchange(ref engine, installed);
             flusher.Replace(installed, metadata.Index);
-            Loop.Restored(StateMachine.Open(installed, NodeOptions.State(options)));
+            Loop.Restored(StateMachine.Open(installed, options.ToStateOptions()));
             retired = RetireAsync(replaced, retired);
             StoreMetrics.SnapshotsApplying.Set(0);
             var took = time.GetElapsedTime(started);
             StoreMetrics.SnapshotSaveSeconds.Record(took.TotalSeconds);
-            Log.SnapshotInstalled(logger, metadata.Index.Value, (long)took.TotalMilliseconds);
+            NodeLog.SnapshotInstalled(logger, metadata.Index.Value, (long)took.TotalMilliseconds);
         }
         catch (Exception e)
         {
@@ -394,7 +398,7 @@ public sealed class StoreNode : IAsyncDisposable
     void End(NodeExit end)
     {
         if (ended.TrySetResult(end))
-            Log.Fatal(logger, end.Message);
+            NodeLog.Fatal(logger, end.Message);
     }
 
     /// <summary>Stops in the order in which things depend on each other; everything queued for the log is written

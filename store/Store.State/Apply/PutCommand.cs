@@ -3,9 +3,7 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// The replicated command of a put by hand, byte for byte what protobuf writes for
-/// <see cref="Protocol.Replicated.Command"/>: the request stands in it as it came from the client, and is read in place
-/// when it is applied.
+/// Reads a logged put in place, without allocating protobuf objects. Puts are most of what is applied.
 /// </summary>
 public static class PutCommand
 {
@@ -13,25 +11,6 @@ public static class PutCommand
     const byte RequestIdTag = 1 << 3,
         QuotaTag = 4 << 3,
         PutTag = 10 << 3 | 2;
-
-    public static int Size(ulong requestId, long quotaBytes, int requestBytes) =>
-        1
-        + Varint.Size(requestId)
-        + (quotaBytes == 0 ? 0 : 1 + Varint.Size((ulong)quotaBytes))
-        + 1
-        + Varint.Size((ulong)requestBytes)
-        + requestBytes;
-
-    /// <param name="command">Exactly <see cref="Size"/> bytes.</param>
-    /// <param name="request">An encoded PutRequest that <see cref="PutFields.TryRead"/> has read.</param>
-    public static void Write(Span<byte> command, ulong requestId, long quotaBytes, ReadOnlySpan<byte> request)
-    {
-        WriteNumber(ref command, RequestIdTag, requestId);
-        if (quotaBytes != 0)
-            WriteNumber(ref command, QuotaTag, (ulong)quotaBytes);
-        WriteNumber(ref command, PutTag, (ulong)request.Length);
-        request.CopyTo(command);
-    }
 
     /// <summary>Of any command, for it stands first; zero where there is none.</summary>
     public static ulong RequestIdOf(Entry entry)
@@ -76,12 +55,5 @@ public static class PutCommand
             }
         }
         return false;
-    }
-
-    static void WriteNumber(ref Span<byte> buffer, byte tag, ulong number)
-    {
-        buffer[0] = tag;
-        buffer = buffer[1..];
-        Varint.Write(ref buffer, number);
     }
 }

@@ -71,7 +71,7 @@ sealed class NodeCluster : IAsyncDisposable
     public string Url(int i) => $"{(tls is null ? "http" : "https")}://127.0.0.1:{ports[i]}";
 
     public async Task StartAsync(int i, ServerOptions? options = null) =>
-        nodes[i] = await StoreNode.StartAsync(
+        nodes[i] = await NodeStartup.StartAsync(
             options ?? Options(i, Enumerable.Range(0, 1)),
             TimeProvider.System,
             logger,
@@ -106,7 +106,7 @@ sealed class NodeCluster : IAsyncDisposable
         for (var attempt = 0; ; attempt++)
         {
             var put = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) };
-            var reply = await node.Loop.ProposeAsync(new() { Put = put }, Cancellation);
+            var reply = await node.Loop.ProposeAsync(new() { Put = put });
             if (reply.Error is StoreError.None || attempt == 20)
                 return reply;
             await Task.Delay(50, Cancellation);

@@ -168,7 +168,7 @@ public sealed class OneWayNetworkTests : IDisposable
         {
             if (await cluster.LeaderAsync() != cluster[1])
                 await first.TransferLeadershipAsync(second, Cancellation);
-            var granted = await first.ProposeAsync(new() { LeaseGrant = new() { TTL = 600 } }, Cancellation);
+            var granted = await first.ProposeAsync(new() { LeaseGrant = new() { TTL = 600 } });
             if (granted.Result?.Response is not LeaseGrantResponse lease)
                 return granted.Error;
             var renewal = await first.RenewLeaseAsync(new(lease.ID), Cancellation);

@@ -143,7 +143,7 @@ public sealed class PeerConnectionTests
         while (await cluster.LeaderAsync() is var leader && leader != cluster[1])
             await leader.Loop.TransferLeadershipAsync(second, Cancellation);
         await UntilAsync(() => cluster[0].Loop.Status.Leader == second, "the first one follows the second");
-        var granted = await cluster[1].Loop.ProposeAsync(new() { LeaseGrant = new() { TTL = 600 } }, Cancellation);
+        var granted = await cluster[1].Loop.ProposeAsync(new() { LeaseGrant = new() { TTL = 600 } });
         return new(((LeaseGrantResponse)granted.Result!.Response!).ID);
     }
 

@@ -218,7 +218,7 @@ public sealed class StoreNodeTests
         await using var cluster = await StartAsync(3);
         var (_, follower) = await cluster.RolesAsync();
         var node = cluster[follower];
-        var granted = await node.Loop.ProposeAsync(new() { LeaseGrant = new() { TTL = 10 } }, Cancellation);
+        var granted = await node.Loop.ProposeAsync(new() { LeaseGrant = new() { TTL = 10 } });
         Assert.Equal(StoreError.None, granted.Error);
         var lease = new LeaseId(((LeaseGrantResponse)granted.Result!.Response!).ID);
         var renewal = await node.Loop.RenewLeaseAsync(lease, Cancellation);
@@ -227,7 +227,7 @@ public sealed class StoreNodeTests
         Assert.Equal(StoreError.LeaseNotFound, (await node.Loop.RenewLeaseAsync(new(4711), Cancellation)).Error);
 
         var put = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("leased"), Lease = lease.Value };
-        await node.Loop.ProposeAsync(new() { Put = put }, Cancellation);
+        await node.Loop.ProposeAsync(new() { Put = put });
         Assert.Equal(1, Count(node));
         await UntilAsync(() => Count(node) == 0, "the lease has run out and took its key along");
     }

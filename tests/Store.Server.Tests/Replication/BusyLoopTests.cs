@@ -33,7 +33,7 @@ public sealed class BusyLoopTests
                 return;
             }
             var put = new PutRequest { Key = ByteString.CopyFromUtf8("load") };
-            _ = node.Loop.ProposeAsync(new() { Put = put }, request: null);
+            _ = node.Loop.ProposeAsync(new() { Put = put });
             node.Loop.Post(Load);
         }
 
@@ -41,7 +41,7 @@ public sealed class BusyLoopTests
         var compacted = await node.Loop.AskAsync(replica =>
         {
             Load(replica);
-            return node.Loop.ProposeAsync(new() { Compaction = compaction }, request: null);
+            return node.Loop.ProposeAsync(new() { Compaction = compaction });
         });
         Assert.Equal(StoreError.None, (await compacted).Error);
         Assert.Equal(Revisions - 1, await ended.Task.WaitAsync(WaitMax, Cancellation));
@@ -57,7 +57,7 @@ public sealed class BusyLoopTests
         await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0]), time);
         var loop = member.Loop;
         await UntilAsync(() => loop.Status.Applied == loop.Status.LastIndex, "the first entries are applied");
-        time.Advance(2 * NodeOptions.Loop(member.Options).TickInterval);
+        time.Advance(2 * member.Options.HeartbeatInterval);
         await UntilAsync(() => loop.HasLeader, "the member leads");
         // Two such values are a whole step of compaction, however fast the machine is.
         var value = ByteString.CopyFrom(new byte[128 << 10]);
@@ -66,8 +66,7 @@ public sealed class BusyLoopTests
                 new()
                 {
                     Put = new() { Key = Key(0), Value = value },
-                },
-                Cancellation
+                }
             );
         var puts = Enumerable
             .Range(0, KeysOfTransaction)
@@ -81,8 +80,8 @@ public sealed class BusyLoopTests
 
         await loop.AskAsync(unused =>
         {
-            _ = loop.ProposeAsync(new() { Compaction = new() { Revision = loop.View.Revision.Value } }, request: null);
-            return loop.ProposeAsync(new() { Txn = new() { Success = { puts } } }, request: null);
+            _ = loop.ProposeAsync(new() { Compaction = new() { Revision = loop.View.Revision.Value } });
+            return loop.ProposeAsync(new() { Txn = new() { Success = { puts } } });
         });
 
         Assert.Equal(KeysOfTransaction, await visits.Task.WaitAsync(WaitMax, Cancellation));
@@ -108,7 +107,7 @@ public sealed class BusyLoopTests
         _ = link.ServeAcceptedAsync(connection, _ => true, link.Stopping);
 
         // Time passes only within the apply. The timers run on the loop's thread then, so no turn comes between.
-        member.Engine.Writing = () => time.Advance(3 * NodeOptions.Loop(member.Options).TickInterval);
+        member.Engine.Writing = () => time.Advance(3 * member.Options.HeartbeatInterval);
         Entry entry = new(term, last.Next, EntryKind.Normal, default);
         member.Loop.Receive([new Message.AppendEntries(leader, self, term, last, new(1), entry.Index, [entry])]);
         await UntilAsync(() => member.Loop.Status.Applied == entry.Index, "the entry is applied");

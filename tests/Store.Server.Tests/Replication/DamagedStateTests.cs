@@ -96,7 +96,7 @@ public sealed class DamagedStateTests
                 break;
             case Finder.MvccCompaction:
                 var compaction = new Protocol.Etcdserverpb.CompactionRequest { Revision = Values };
-                await node.Loop.ProposeAsync(new() { Compaction = compaction }, Cancellation);
+                await node.Loop.ProposeAsync(new() { Compaction = compaction });
                 break;
         }
     }

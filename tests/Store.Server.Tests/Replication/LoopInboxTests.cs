@@ -8,7 +8,7 @@ public sealed class LoopInboxTests
     public void Requests_are_refused_beyond_their_bytes_until_the_loop_has_taken_those_before()
     {
         var inbox = new LoopInbox(requestsMax: 10, requestBytesMax: 2_000);
-        bool Propose(ulong id) => inbox.TryPropose(id, new byte[1_000], new(request: null));
+        bool Propose(ulong id) => inbox.TryPropose(id, new byte[1_000], new(timings: null));
         Assert.True(Propose(1));
         Assert.True(Propose(2));
         Assert.False(Propose(3));

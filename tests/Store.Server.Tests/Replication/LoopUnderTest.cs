@@ -20,8 +20,8 @@ sealed class LoopUnderTest : IAsyncDisposable
         Network = new(storage.ClusterId, storage.Self, options.InitialAdvertisePeerUrls, tls, time, logger);
         writer = new(storage.Log, sequence => Loop!.Persisted(sequence), _ => { });
         var state = StateMachine.Open(Engine, new() { ValueCacheBytes = 0 });
-        var replica = new Replica(NodeOptions.Replica(options, storage.Self), storage.Start, state, new Random(1));
-        Loop = new(replica, writer, Network, NodeOptions.Loop(options), time, logger);
+        var replica = new Replica(options.ToReplicaOptions(storage.Self), storage.Start, state, new Random(1));
+        Loop = new(replica, writer, Network, options, time, logger);
         writer.Start();
         Loop.Start();
     }

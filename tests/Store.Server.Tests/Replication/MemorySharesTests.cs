@@ -23,7 +23,7 @@ public sealed class MemorySharesTests
         for (var i = 0; i < Budget.Values * 5 / 4 / ValueBytes; i++)
         {
             var put = new PutRequest { Key = ByteString.CopyFromUtf8($"k{i}"), Value = value };
-            Assert.Equal(StoreError.None, (await loop.ProposeAsync(new() { Put = put }, Cancellation)).Error);
+            Assert.Equal(StoreError.None, (await loop.ProposeAsync(new() { Put = put })).Error);
         }
 
         AssertFills(Budget.Values, await loop.AskAsync(replica => replica.State.CachedBytes));

@@ -10,20 +10,6 @@ namespace Store.State.Tests;
 public sealed class PutCommandTests
 {
     [Fact]
-    public void A_command_written_by_hand_is_what_protobuf_writes()
-    {
-        var random = new Random(1);
-        for (var i = 0; i < 1_000; i++)
-        {
-            var command = RandomCommand(random);
-            var request = command.Put.ToByteArray();
-            var written = new byte[PutCommand.Size(command.RequestId, command.QuotaBytes, request.Length)];
-            PutCommand.Write(written, command.RequestId, command.QuotaBytes, request);
-            Assert.Equal(command.ToByteArray(), written);
-        }
-    }
-
-    [Fact]
     public void A_command_is_read_as_protobuf_reads_it()
     {
         var random = new Random(2);

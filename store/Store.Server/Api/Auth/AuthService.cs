@@ -12,7 +12,7 @@ namespace Store.Server;
 /// </summary>
 sealed class AuthService(
     MemberIdentity identity,
-    ReplicaLoop loop,
+    INode loop,
     ITokens tokens,
     PasswordHashing passwords,
     PeerSecurityCheck peers,

@@ -18,7 +18,7 @@ namespace Store.Server;
 /// 4. A member that is alone lets nobody speak as a member (<see cref="PeerServer"/>), so it needs no certificates for
 /// that.
 /// </remarks>
-sealed class PeerSecurityCheck(ServerOptions options, ReplicaLoop loop)
+sealed class PeerSecurityCheck(ServerOptions options, INode loop)
 {
     public const string Flag = "allow-open-peers";
 

@@ -9,7 +9,7 @@ namespace Store.Server;
 
 /// <summary>etcdserverpb.Cluster. What may change when is decided by the replica; here requests become
 /// changes and views become answers.</summary>
-sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, PeerSecurityCheck peers)
+sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityCheck peers)
 {
     public IEnumerable<UnaryMethod> Methods =>
         [
@@ -33,7 +33,7 @@ sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, PeerSecur
 
     async ValueTask<RpcResult> AddAsync(MemberAddRequest request, RpcCall call)
     {
-        if (!AreUrls(request.PeerURLs))
+        if (!MemberUrls.AreValid(request.PeerURLs))
             return StoreError.MemberBadUrls;
         if (peers.WhyNotJoined is { } why)
             return RpcResult.Refuse("the member is not added while authentication is on: " + why);
@@ -41,7 +41,7 @@ sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, PeerSecur
         {
             ID = NewId(loop.View.Cluster).Value,
             IsLearner = request.IsLearner,
-            PeerURLs = { Plain(request.PeerURLs) },
+            PeerURLs = { MemberUrls.Normalize(request.PeerURLs) },
         };
         var error = await ChangeAsync(
             request.IsLearner ? ConfigChangeKind.AddLearner : ConfigChangeKind.AddVoter,
@@ -67,14 +67,14 @@ sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, PeerSecur
 
     async ValueTask<RpcResult> UpdateAsync(MemberUpdateRequest request, RpcCall call)
     {
-        if (!AreUrls(request.PeerURLs))
+        if (!MemberUrls.AreValid(request.PeerURLs))
             return StoreError.MemberBadUrls;
         if (!loop.View.Cluster.Members.TryGetValue(new(request.ID), out var old))
             return StoreError.MemberNotFound;
         // Everything but the addresses stays: an update that forgot IsLearner would make the learner a voter.
         var member = MemberResponses.Of(old);
         member.PeerURLs.Clear();
-        member.PeerURLs.Add(Plain(request.PeerURLs));
+        member.PeerURLs.Add(MemberUrls.Normalize(request.PeerURLs));
         var error = await ChangeAsync(ConfigChangeKind.Update, member, call);
         if (error != StoreError.None)
             return error;
@@ -109,16 +109,6 @@ sealed class ClusterService(MemberIdentity identity, ReplicaLoop loop, PeerSecur
     ResponseHeader Header() => identity.Header(default, loop.Status);
 
     void AddMembers(RepeatedField<Member> members) => members.Add(MemberResponses.All(loop.View.Cluster));
-
-    /// <summary>Each as a member can be started with: under any other it could never join, and its vote would be
-    /// missing.</summary>
-    internal static bool AreUrls(RepeatedField<string> urls) =>
-        urls.Count > 0 && Plain(urls).All(url => ServerOptionsReader.WhyNoUrl(url, "the request") is null);
-
-    /// <summary>In order, as the flags of the member give them. Like those they may have blanks around them, and IPv4
-    /// addresses brackets.</summary>
-    internal static IEnumerable<string> Plain(IEnumerable<string> urls) =>
-        urls.Select(url => ServerOptionsReader.WithoutBrackets(url.Trim())).Order(StringComparer.Ordinal);
 
     /// <summary>Any number that no member has or had.</summary>
     static NodeId NewId(ClusterView cluster)

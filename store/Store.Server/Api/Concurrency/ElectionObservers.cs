@@ -14,7 +14,7 @@ namespace Store.Server;
 sealed class ElectionObservers(
     LockQueue line,
     AccessControl access,
-    ReplicaLoop loop,
+    INode loop,
     MemberIdentity identity,
     LeaderLossMonitor leaderLoss,
     IHostApplicationLifetime lifetime,

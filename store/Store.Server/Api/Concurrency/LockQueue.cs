@@ -24,7 +24,7 @@ sealed class LockQueue(
     WatchFeed feed,
     AccessControl access,
     FlowController flow,
-    ReplicaLoop loop
+    INode loop
 )
 {
     /// <summary>Of a lease granted because the caller has brought none; nobody renews it, as in etcd.</summary>

@@ -13,7 +13,7 @@ namespace Store.Server;
 /// kube-apiserver read the bodies.</summary>
 sealed class HealthChecks
 {
-    readonly ReplicaLoop loop;
+    readonly INode loop;
     readonly ILogger logger;
     readonly TimeSpan timeout;
 
@@ -22,7 +22,7 @@ sealed class HealthChecks
     readonly Check[] live,
         ready;
 
-    public HealthChecks(ReplicaLoop loop, TimeSpan timeout, ILogger logger)
+    public HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
     {
         (this.loop, this.timeout, this.logger) = (loop, timeout, logger);
         Check serializable = new("serializable_read", _ => ValueTask.FromResult(SerializableProblem()));

@@ -11,7 +11,7 @@ namespace Store.Server;
 /// member serves unless its state is known to be wrong; one without a leader still answers serializable reads, so its
 /// clients must not be sent away.
 /// </summary>
-sealed class HealthService(ReplicaLoop loop, IHostApplicationLifetime lifetime, TimeProvider time) : Health.HealthBase
+sealed class HealthService(INode loop, IHostApplicationLifetime lifetime, TimeProvider time) : Health.HealthBase
 {
     static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
 

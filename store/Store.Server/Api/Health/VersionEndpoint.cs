@@ -5,7 +5,7 @@ namespace Store.Server;
 /// <summary>GET /version.</summary>
 static class VersionEndpoint
 {
-    public static async Task ServeAsync(HttpContext http, ReplicaLoop loop)
+    public static async Task ServeAsync(HttpContext http, INode loop)
     {
         if (!await PlainResponse.AcceptGetAsync(http))
             return;

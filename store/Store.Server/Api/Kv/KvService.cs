@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
@@ -8,7 +7,7 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>etcdserverpb.KV: reads from the published view, writes through the log.</summary>
-sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLoop loop, FlowController flow)
+sealed class KvService(ServerOptions options, MemberIdentity identity, INode loop, FlowController flow)
 {
     /// <summary>A range of at most so many rows does not ask for admission: it is small unless its values are
     /// huge.</summary>
@@ -20,8 +19,6 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
     /// <summary>To look at so few keys takes a millisecond at most.</summary>
     const long LooksAlwaysLight = 10_000;
 
-    static readonly MessageParser<PutRequest> PutParser = PutRequest.Parser.WithDiscardUnknownFields(true);
-
     static readonly TimeSpan CompactionPollInterval = TimeSpan.FromMilliseconds(10);
 
     readonly FairLimiter memory = flow.Bytes.Responses;
@@ -30,7 +27,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
     public IEnumerable<UnaryMethod> Methods =>
         [
             UnaryMethod.Of("KV", "Range", RangeRequest.Parser, RangeAsync),
-            UnaryMethod.Of("KV", "Put", PutAsync),
+            UnaryMethod.Of("KV", "Put", PutRequest.Parser, PutAsync),
             UnaryMethod.Of("KV", "DeleteRange", DeleteRangeRequest.Parser, DeleteRangeAsync),
             UnaryMethod.Of("KV", "Txn", TxnRequest.Parser, TxnAsync),
             UnaryMethod.Of("KV", "Compact", CompactionRequest.Parser, CompactAsync),
@@ -115,22 +112,6 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
             ? call.TakeTurnAsync(flow.Work.Scans, 1)
             : default;
 
-    /// <summary>Read in place, and proposed as it came; protobuf is asked only where that cannot be done.</summary>
-    ValueTask<RpcResult> PutAsync(ReadOnlySequence<byte> message, RpcCall call)
-    {
-        var bytes = message.IsSingleSegment ? message.FirstSpan : message.ToArray();
-        if (!call.IsNobody || !PutFields.TryRead(bytes, out var put) || put.PrevKv)
-            return PutAsync(PutParser.ParseFrom(message), call);
-        StoreMetrics.Puts.Add();
-        if (RequestValidation.CheckPut(put) is not StoreError.None and var invalid)
-            return new(invalid);
-        if (loop.View.Crowded.KeysOf(put.Lease) >= deletedKeysMax)
-            return new(StoreError.LeaseTooLarge);
-        return loop.IsLearner
-            ? new(StoreError.NotSupportedForLearner)
-            : loop.AnswerAsync<PutResponse>(loop.ProposePutAsync(bytes, call.Request), identity, static r => r.Header);
-    }
-
     public ValueTask<RpcResult> PutAsync(PutRequest request, RpcCall call)
     {
         StoreMetrics.Puts.Add();
@@ -205,7 +186,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         if (answer.Error != StoreError.None || !request.Physical)
             return answer;
         // `physical` asks for the space, too: the loop deletes in small pieces between its other work.
-        while (await loop.AskAsync(static replica => replica.State.IsCompacting))
+        while (await loop.IsCompactingAsync())
         {
             // Deleting is paused while the state is corrupt.
             if (loop.Condition != StateCondition.Healthy)
@@ -276,6 +257,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, ReplicaLo
         call.Sign(command);
         if (command.CalculateSize() > options.RequestBytesMax)
             return new(StoreError.RequestTooLarge);
+        call.Request?.Enter(RequestSteps.Leader);
         return loop.AnswerAsync(loop.ProposeAsync(command, call.Request), identity, headerOf);
     }
 

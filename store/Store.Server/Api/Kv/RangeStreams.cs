@@ -10,7 +10,7 @@ namespace Store.Server;
 /// <summary>The stream of etcd's KV service: a range in chunks, each read when the client has taken the one before
 ///.</summary>
 public sealed class RangeStreams(
-    ReplicaLoop loop,
+    INode loop,
     AccessControl access,
     MemberIdentity identity,
     ServerOptions options,

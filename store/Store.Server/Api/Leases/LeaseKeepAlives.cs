@@ -8,7 +8,7 @@ namespace Store.Server;
 /// <summary>The stream of etcd's Lease service: each request renews one lease. A lease that is not there is answered
 /// with TTL 0, not with an error.</summary>
 public sealed class LeaseKeepAlives(
-    ReplicaLoop loop,
+    INode loop,
     AccessControl access,
     MemberIdentity identity,
     ServerOptions options,

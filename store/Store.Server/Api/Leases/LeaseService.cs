@@ -8,7 +8,7 @@ namespace Store.Server;
 
 /// <summary>etcdserverpb.Lease but for its stream: grants and revokes go through the log, the time left
 /// is the leader's to tell.</summary>
-sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, FairLimiter memory)
+sealed class LeaseService(MemberIdentity identity, INode loop, FairLimiter memory)
 {
     /// <summary>Keys or leases that the loop is asked about at a time: everybody's writes wait meanwhile.</summary>
     public const int PageMax = 1_000;
@@ -63,8 +63,8 @@ sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, FairLimiter
         var id = new LeaseId(response.ID);
         if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
-        var cost = await loop.AskAsync(replica =>
-            replica.State.FindLease(id) is { } lease ? lease.KeyCount * RowCost + 2 * lease.KeyBytes : 0
+        var cost = await loop.ReadLeasesAsync(leases =>
+            leases.Find(id) is { } lease ? lease.KeyCount * RowCost + 2 * lease.KeyBytes : 0
         );
         if (cost > memory.Budget)
             return StoreError.AnswerTooLarge;
@@ -76,9 +76,7 @@ sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, FairLimiter
         var last = ReadOnlyMemory<byte>.Empty;
         while (true)
         {
-            var page = await loop.AskAsync(replica =>
-                replica.State.FindLease(id)?.KeysBehind(last.Span, PageMax) ?? []
-            );
+            var page = await loop.ReadLeasesAsync(leases => leases.Find(id)?.KeysBehind(last.Span, PageMax) ?? []);
             // The door has asked about the keys that were there before.
             if (call.CheckRead(loop.View.Auth, page) is not StoreError.None and var denied)
                 return denied;
@@ -119,10 +117,10 @@ sealed class LeaseService(MemberIdentity identity, ReplicaLoop loop, FairLimiter
         for (var first = 0; first < ids.Length; first += PageMax)
         {
             var (from, to) = (first, Math.Min(first + PageMax, ids.Length));
-            await loop.AskAsync(replica =>
+            await loop.ReadLeasesAsync(leases =>
             {
                 for (var i = from; i < to; i++)
-                    left[i] = replica.TimeToLive(ids[i]).RemainingSeconds;
+                    left[i] = leases.TimeToLive(ids[i]).RemainingSeconds;
                 return true;
             });
             cancellationToken.ThrowIfCancellationRequested();

@@ -23,7 +23,7 @@ sealed class CompactionHashes(TimeProvider time)
     long? askedTimestamp;
     int running;
 
-    public static CompactionHashes Of(ReplicaLoop loop, TimeProvider time)
+    public static CompactionHashes Of(INode loop, TimeProvider time)
     {
         var hashes = new CompactionHashes(time);
         loop.Published += hashes.Follow;

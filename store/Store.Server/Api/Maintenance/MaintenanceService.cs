@@ -13,7 +13,7 @@ namespace Store.Server;
 sealed class MaintenanceService(
     ServerOptions options,
     MemberIdentity identity,
-    ReplicaLoop loop,
+    INode loop,
     Func<StoreSize> size,
     Func<DateTime> lastWrite,
     Action giveBack,

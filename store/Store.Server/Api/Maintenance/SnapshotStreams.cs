@@ -16,7 +16,7 @@ namespace Store.Server;
 /// file's trees, or a file of up to 16 MiB (<see cref="BoltImage"/>).
 /// </summary>
 public sealed class SnapshotStreams(
-    ReplicaLoop loop,
+    INode loop,
     AccessControl access,
     MemberIdentity identity,
     LeaderLossMonitor leaderLoss,

@@ -64,7 +64,7 @@ sealed class GuardedMethods(AccessControl access, ServerOptions options)
             )
         );
         Add("Cluster/MemberAdd", MemberAddRequest.Parser, request =>
-            ClusterService.AreUrls(request.PeerURLs) ? new(RequiredAccess.Administrative) : Server.Guard.Open
+            MemberUrls.AreValid(request.PeerURLs) ? new(RequiredAccess.Administrative) : Server.Guard.Open
         );
         Add("Maintenance/Alarm", AlarmRequest.Parser, request =>
             new(request.Action == AlarmAction.Get ? RequiredAccess.Authenticated : RequiredAccess.Administrative)

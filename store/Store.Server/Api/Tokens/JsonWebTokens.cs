@@ -7,7 +7,7 @@ namespace Store.Server;
 /// Signed tokens: no member has to remember them. They carry the auth revision of their login, so that after any change
 /// of users and roles their bearer hears "revision of auth store is old", as in etcd, and logs in anew.
 /// </summary>
-sealed class JsonWebTokens(ReplicaLoop loop, TokenKey key, TimeSpan timeToLive, TimeProvider time) : ITokens
+sealed class JsonWebTokens(INode loop, TokenKey key, TimeSpan timeToLive, TimeProvider time) : ITokens
 {
     const int VerifiedMax = 1000;
 

@@ -19,7 +19,7 @@ sealed class SimpleTokens : ITokens
     /// <summary>Between two searches for what has run out: as precise as etcd's.</summary>
     static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
-    readonly ReplicaLoop loop;
+    readonly INode loop;
     readonly TimeSpan timeToLive;
     readonly TimeProvider time;
     readonly ConcurrentDictionary<string, Login> logins = new(StringComparer.Ordinal);
@@ -31,7 +31,7 @@ sealed class SimpleTokens : ITokens
 
     /// <param name="bytesMax">Beyond it the least recently used tokens expire early. Their clients authenticate
     /// again.</param>
-    public SimpleTokens(ReplicaLoop loop, TimeSpan timeToLive, long bytesMax, TimeProvider time)
+    public SimpleTokens(INode loop, TimeSpan timeToLive, long bytesMax, TimeProvider time)
     {
         (this.loop, this.timeToLive, this.bytesMax, this.time) = (loop, timeToLive, bytesMax, time);
         lastSweep = time.GetTimestamp();
@@ -56,7 +56,7 @@ sealed class SimpleTokens : ITokens
     public async Task<(StoreError Error, string Token)> IssueAsync(string user, ulong revision)
     {
         var grant = new TokenGrant { User = user, Secret = RandomNumberGenerator.GetString(Letters, SecretLetters) };
-        var reply = await loop.ProposeAsync(new() { TokenGrant = grant }, CancellationToken.None);
+        var reply = await loop.ProposeAsync(new() { TokenGrant = grant });
         if (reply.Error != StoreError.None)
             return (reply.Error, "");
         return reply.Result!.Error != StoreError.None

@@ -21,7 +21,7 @@ public sealed class WatchFeed : IThreadPoolWorkItem
     }
 
     /// <summary>The feed of a replica: follows every view that it publishes.</summary>
-    public static WatchFeed Of(ReplicaLoop loop)
+    public static WatchFeed Of(INode loop)
     {
         var feed = new WatchFeed(() =>
         {

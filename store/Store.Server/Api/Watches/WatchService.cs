@@ -10,7 +10,7 @@ namespace Store.Server;
 /// <summary>etcd's Watch service.</summary>
 public sealed class WatchService(
     WatchFeed feed,
-    ReplicaLoop loop,
+    INode loop,
     AccessControl access,
     MemberIdentity identity,
     ServerOptions options,

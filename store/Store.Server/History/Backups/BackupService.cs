@@ -13,7 +13,7 @@ namespace Store.Server;
 /// it.
 /// </summary>
 public sealed class BackupService(
-    ReplicaLoop loop,
+    INode loop,
     MemberIdentity identity,
     AccessControl access,
     LeaderLossMonitor leaderLoss,

@@ -195,7 +195,8 @@ public sealed partial class HistoryStreams
             throw StatusMapping.ToException(bearer.Error);
         var command = new Command { Txn = txn };
         new RpcCall(http, bearer.Credentials).Sign(command);
-        var reply = await loop.ProposeAsync(command, read.Ended);
+        read.Ended.ThrowIfCancellationRequested();
+        var reply = await loop.ProposeAsync(command);
         if (reply.Error != StoreError.None)
             throw StatusMapping.ToException(reply.Error);
         var written = (TxnResponse)reply.Result!.Response!;

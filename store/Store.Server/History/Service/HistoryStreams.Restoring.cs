@@ -169,7 +169,8 @@ public sealed partial class HistoryStreams
             throw StatusMapping.ToException(bearer.Error);
         var command = new Command { Restore = restore };
         new RpcCall(http, bearer.Credentials).Sign(command);
-        var reply = await loop.ProposeAsync(command, read.Ended);
+        read.Ended.ThrowIfCancellationRequested();
+        var reply = await loop.ProposeAsync(command);
         if (reply.Error != StoreError.None)
             throw StatusMapping.ToException(reply.Error);
         var done = (RestoreResponse)reply.Result!.Response!;

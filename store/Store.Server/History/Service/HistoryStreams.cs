@@ -9,7 +9,7 @@ namespace Store.Server;
 
 /// <summary>Implements storecluster.history.HistoryService.</summary>
 public sealed partial class HistoryStreams(
-    ReplicaLoop loop,
+    INode loop,
     AccessControl access,
     MemberIdentity identity,
     ServerOptions options,

@@ -109,6 +109,7 @@ static class ServerOptionsReader
             ForceNewCluster = flags.Boolean("force-new-cluster"),
             Log = LogFlags.Read(flags),
             Audit = AuditFlags.Read(flags),
+            SlowApply = flags.Duration("warning-apply-duration"),
             Warnings = new(flags.Duration("warning-apply-duration"), flags.Duration("warning-unary-request-duration")),
             ClusterReadyTimeout = Lowered(flags, "experimental-wait-cluster-ready-timeout"),
             FlowControl = FlowControlFlags.Read(flags),
@@ -317,41 +318,8 @@ static class ServerOptionsReader
 
     static string Url(string flag, string text)
     {
-        var url = WithoutBrackets(text);
-        return WhyNoUrl(url, $"--{flag}") is { } flaw ? throw new ConfigurationException(flaw) : url;
-    }
-
-    /// <summary>Go takes [10.0.0.1] for 10.0.0.1. Manifests that serve both families write https://[$(POD_IP)]:2379, as
-    /// Cilium's does.</summary>
-    internal static string WithoutBrackets(string url) =>
-        url.Split('[', ']') is [("http://" or "https://") and var scheme, var host, var port]
-        && !host.Contains(':')
-        && IPAddress.TryParse(host, out _)
-            ? scheme + host + port
-            : url;
-
-    /// <summary>Null for a URL that a member can be reached at, and be started with.</summary>
-    /// <param name="source">Where it was given.</param>
-    internal static string? WhyNoUrl(string text, string source)
-    {
-        // Uri would escape them, but the text itself is stored, for example as a line of the file "peers".
-        if (text.Any(char.IsControl))
-            return $"'{ControlCharacters.Escape(text)}' in {source} contains a control character";
-        if (UnixSockets.IsUnix(text))
-            return UnixSockets.PathBytesOf(text) switch
-            {
-                > UnixSockets.PathBytesMax => $"the path of {text} in {source} is too long: that of a socket has at"
-                    + $" most {UnixSockets.PathBytesMax} bytes",
-                > 0 when Uri.TryCreate(text, UriKind.Absolute, out _) => null,
-                _ => $"'{text}' in {source} is not a URL such as unix:///run/store.sock",
-            };
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https"))
-            return $"'{text}' in {source} is not a URL such as http://10.0.0.1:2379";
-        if (!text.AsSpan(uri.Scheme.Length + "://".Length).TrimEnd('/').EndsWith($":{uri.Port}"))
-            return $"URL address does not have the form \"host:port\": {text} in {source}";
-        return uri.AbsolutePath != "/" || text.EndsWith('/')
-            ? $"URL must not contain a path: {text} in {source}"
-            : null;
+        var url = MemberUrls.WithoutBrackets(text);
+        return MemberUrls.Validate(url, $"--{flag}") is { } flaw ? throw new ConfigurationException(flaw) : url;
     }
 
     static string[] Split(string text) =>

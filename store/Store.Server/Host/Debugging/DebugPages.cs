@@ -10,7 +10,7 @@ namespace Store.Server;
 /// `store debug` reads the same over a socket in the
 /// data directory.
 /// </summary>
-sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
+sealed class DebugPages(RunningRequests running, INode loop)
 {
     const string Folder = "/debug/pprof/";
     const string Requests = "/debug/requests";
@@ -52,8 +52,8 @@ sealed class DebugPages(RunningRequests running, ReplicaLoop loop)
     /// <summary>A table, the oldest first.</summary>
     internal string RequestsNow()
     {
-        var diskWait = loop.Steps.DiskWait;
-        var requests = running.Now(request => RequestSteps.Now(request, loop.Steps));
+        var diskWait = loop.Timings.DiskWait;
+        var requests = running.Now(request => RequestSteps.Now(request, loop.Timings));
         var text = new StringBuilder();
         var more = requests.Count == RunningRequests.ListedMax ? " or more" : "";
         text.Append(CultureInfo.InvariantCulture, $"Requests that are running: {requests.Count}{more}");

@@ -9,7 +9,7 @@ namespace Store.Server;
 /// </summary>
 static class ExpvarWriter
 {
-    public static string Write(ReplicaLoop loop)
+    public static string Write(INode loop)
     {
         using var body = new MemoryStream();
         using (var json = new Utf8JsonWriter(body, new() { Indented = true }))
@@ -42,7 +42,7 @@ static class ExpvarWriter
         json.WriteEndObject();
     }
 
-    static void WriteRaft(Utf8JsonWriter json, ReplicaLoop loop)
+    static void WriteRaft(Utf8JsonWriter json, INode loop)
     {
         var status = loop.Status;
         json.WriteStartObject("raft.status");

@@ -16,7 +16,7 @@ namespace Store.Server;
 /// <summary>What the client side needs of the member behind it.</summary>
 sealed record ServedMember(
     MemberIdentity Identity,
-    ReplicaLoop Loop,
+    INode Loop,
     Func<StoreSize> Size,
     Func<DateTime> LastWrite,
     Action GiveSpaceBack,
@@ -391,7 +391,7 @@ sealed class ClientServer : IAsyncDisposable
         return http => gateway.InvokeAsync(http, next);
     }
 
-    static async Task ServePlainAsync(HttpContext http, RequestDelegate next, HealthChecks health, ReplicaLoop loop)
+    static async Task ServePlainAsync(HttpContext http, RequestDelegate next, HealthChecks health, INode loop)
     {
         if (await health.TryServeAsync(http))
             return;

@@ -9,7 +9,7 @@ namespace Store.Server;
 /// </summary>
 static class LeadershipHandover
 {
-    public static async Task RunAsync(ServerOptions options, ReplicaLoop loop, ILogger logger)
+    public static async Task RunAsync(ServerOptions options, INode loop, ILogger logger)
     {
         var status = loop.Status;
         var (self, leader) = (status.Id.ToString(), status.Leader.ToString());

@@ -70,9 +70,6 @@ static partial class Log
     [LoggerMessage(Level = LogLevel.Warning, Message = "found something odd in the configuration")]
     public static partial void ConfigurationNotice(ILogger logger, string notice);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "found the members of the new cluster")]
-    public static partial void Discovered(ILogger logger, string initialCluster);
-
     [LoggerMessage(Level = LogLevel.Information, Message = "ready to serve client requests")]
     public static partial void Ready(ILogger logger);
 
@@ -108,23 +105,6 @@ static partial class Log
 
     [LoggerMessage(Level = LogLevel.Error, Message = "a request failed unexpectedly")]
     public static partial void RequestFailed(ILogger logger, string method, int unsaid, Exception exception);
-
-    /// <param name="mode">"periodic" or "revision".</param>
-    [LoggerMessage(Level = LogLevel.Information, Message = "starting auto {mode} compaction")]
-    public static partial void CompactionStarting(ILogger logger, string mode, long revision);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "compacting early because the history does not fit into memory; raise the memory limit, or lower"
-            + " --auto-compaction-retention"
-    )]
-    public static partial void CompactingEarly(ILogger logger, long stateBytesMax);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "completed auto {mode} compaction")]
-    public static partial void CompactionCompleted(ILogger logger, string mode, long revision, string took);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "failed auto {mode} compaction")]
-    public static partial void CompactionFailed(ILogger logger, string mode, long revision, string error);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Health check error")]
     public static partial void HealthCheckFailed(
@@ -172,4 +152,22 @@ static partial class Log
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "leadership transfer failed")]
     public static partial void TransferFailed(ILogger logger, string localMemberId, string error);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "sending database snapshot to client")]
+    public static partial void DatabaseSending(ILogger logger, long totalBytes, string size);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "sending database sha256 checksum to client")]
+    public static partial void ChecksumSending(ILogger logger, long totalBytes, int checksumSize);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "successfully sent database snapshot to client")]
+    public static partial void DatabaseSent(ILogger logger, long totalBytes, string size, string took);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "serving peer traffic")]
+    public static partial void ServingPeers(ILogger logger, string address);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "clients are let in without the check at start: there is no leader, and nothing to compare with"
+    )]
+    public static partial void ContentNotCompared(ILogger logger);
 }

@@ -50,9 +50,7 @@ sealed class PeerPort : IAsyncDisposable
     public static async Task<PeerPort> OpenAsync(
         ServerOptions options,
         TlsAcceptor? tls,
-        PeerServer peers,
-        ulong clusterId,
-        ReplicaLoop loop,
+        StoreNode node,
         ILogger logger,
         CancellationToken cancellationToken
     )
@@ -73,7 +71,7 @@ sealed class PeerPort : IAsyncDisposable
         builder.Services.AddRoutingCore();
         var application = builder.Build();
         application.Use(Listener.CountAsync);
-        application.Run(http => AnswerAsync(http, peers, clusterId, loop));
+        application.Run(http => AnswerAsync(http, node));
         try
         {
             await application.StartAsync(cancellationToken);
@@ -126,16 +124,17 @@ sealed class PeerPort : IAsyncDisposable
             );
     }
 
-    static Task AnswerAsync(HttpContext http, PeerServer peers, ulong clusterId, ReplicaLoop loop)
+    static Task AnswerAsync(HttpContext http, StoreNode node)
     {
+        var loop = node.Loop;
         if (!Listener.Peers.Serves(http.Request))
             return UnknownRequests.RefusePathAsync(http);
         switch (http.Request.Path.Value)
         {
             case PeerHandshake.Path:
-                return peers.ServeAsync(http);
+                return node.ServePeerAsync(http);
             case "/members":
-                var (header, value, body) = ClusterJoin.Answer(clusterId, loop.View.Cluster);
+                var (header, value, body) = ClusterJoin.Answer(node.Identity.ClusterId, loop.View.Cluster);
                 http.Response.Headers[header] = value;
                 return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Json, body);
             case "/version":

@@ -104,7 +104,7 @@ public static class StoreProcess
             FileModes.Shared
         );
         await using var ports = await ClientPorts.BindAsync(listeners, logging, TimeProvider.System, stopping);
-        await using var node = await StoreNode.StartAsync(options, TimeProvider.System, logger, stopping);
+        await using var node = await NodeStartup.StartAsync(options, TimeProvider.System, logger, stopping);
         await ports.BindDebugAsync(options.DataDirectory, stopping);
         await using (
             var server = await ClientServer.StartAsync(
@@ -118,9 +118,13 @@ public static class StoreProcess
         )
         {
             using var compacting = new CancellationTokenSource();
-            var compactor = new AutoCompactor(options, node.Loop, TimeProvider.System, logger).RunAsync(
-                compacting.Token
-            );
+            var compactor = new AutoCompactor(
+                options,
+                node.Loop,
+                error => StatusMapping.ToStatus(error).Detail,
+                TimeProvider.System,
+                logger
+            ).RunAsync(compacting.Token);
             var end = await ServeAsync(options, ports, node, server, logger, stopping);
             await compacting.CancelAsync();
             await compactor;
@@ -201,7 +205,7 @@ public static class StoreProcess
         CancellationToken stopping
     )
     {
-        while (!await node.Loop.CompareContentAtLeaderAsync(stopping))
+        while (!await node.CompareContentAsync(stopping))
         {
             await Task.Delay(ReadyPollInterval, stopping);
             await ReadyAsync(options, node, stopping);

@@ -38,7 +38,7 @@ sealed record BootedStorage(
     /// first start (etcd's rule, which lets manifests stay as they are).
     /// </summary>
     public static async Task<BootedStorage> OpenAsync(
-        ServerOptions options,
+        NodeOptions options,
         HttpDialer tls,
         TimeProvider time,
         ILogger logger,
@@ -49,19 +49,14 @@ sealed record BootedStorage(
         var data = OpenDirectory(options);
         try
         {
-            // A token is for new clusters alone. Records also name the members of one that runs.
             if (
                 data.Identity is null
-                && options
-                    is { InitialClusterState: InitialClusterState.New, Discovery: not null }
-                        or { Discovery: DiscoveryOptions.Srv }
+                && options.MemberDiscovery is { } discovery
+                && (discovery.FindsRunningClusters || options.InitialClusterState == InitialClusterState.New)
             )
             {
-                options = options with
-                {
-                    InitialCluster = await Discovery.FindAsync(options, time, logger, cancellationToken),
-                };
-                Server.Log.Discovered(
+                options = options with { InitialCluster = await discovery.FindAsync(cancellationToken) };
+                BootstrapLog.Discovered(
                     logger,
                     string.Join(
                         ',',
@@ -92,13 +87,13 @@ sealed record BootedStorage(
                 }
             }
             foreach (var notice in data.Notices)
-                Server.Log.DataNotice(logger, notice);
+                BootstrapLog.DataNotice(logger, notice);
             var how =
                 members.Count == 0 ? "restart"
                 : options.InitialClusterState == InitialClusterState.New ? "new cluster"
                 : "join";
             var last = booted.Start.Entries is [.., var entry] ? entry.Index : booted.Start.Snapshot.Index;
-            Server.Log.Booted(
+            BootstrapLog.Booted(
                 logger,
                 self.ToString(),
                 clusterId.ToString("x"),
@@ -116,7 +111,7 @@ sealed record BootedStorage(
         }
     }
 
-    static DataDirectory OpenDirectory(ServerOptions options)
+    static DataDirectory OpenDirectory(NodeOptions options)
     {
         try
         {
@@ -129,7 +124,7 @@ sealed record BootedStorage(
     }
 
     /// <summary>Does to the disk what a start with --force-new-cluster does, and starts nobody.</summary>
-    public static void Force(ServerOptions options)
+    public static void Force(NodeOptions options)
     {
         using var data = DataDirectory.Open(options.DataDirectory, options.WalDirectory);
         var owner = data.Identity
@@ -153,7 +148,7 @@ sealed record BootedStorage(
 
     /// <summary>The flags, or what was discovered, may name others than before the crash: then nobody has promised
     /// anything, and it is for the user to say who is right.</summary>
-    static IReadOnlyList<ClusterMember> FirstMembers(ServerOptions options, ulong clusterId)
+    static IReadOnlyList<ClusterMember> FirstMembers(NodeOptions options, ulong clusterId)
     {
         var (named, _, members) = InitialMembership.Of(options);
         return named == clusterId
@@ -165,7 +160,7 @@ sealed record BootedStorage(
     }
 
     static BootedStorage Open(
-        ServerOptions options,
+        NodeOptions options,
         DataDirectory data,
         DataOwner identity,
         IReadOnlyList<ClusterMember> members,
@@ -177,15 +172,15 @@ sealed record BootedStorage(
         var started = Stopwatch.GetTimestamp();
         var storage = data.OpenStorage(
             identity,
-            NodeOptions.Wal(options, logger),
-            NodeOptions.Rocks(options, logger),
+            StorageOptions.Wal(options, logger),
+            StorageOptions.Rocks(options, logger),
             isStateLost ? null : StateMachine.PointOf
         );
-        Server.Log.BackendOpened(logger, data.Path, GoDuration.Format(Stopwatch.GetElapsedTime(started)));
+        BootstrapLog.BackendOpened(logger, data.Path, GoDuration.Format(Stopwatch.GetElapsedTime(started)));
         try
         {
-            var state = StateMachine.Open(storage.Engine, NodeOptions.State(options));
-            Server.Log.StateRestored(logger, state.View.Revision.Value);
+            var state = StateMachine.Open(storage.Engine, options.ToStateOptions());
+            BootstrapLog.StateRestored(logger, state.View.Revision.Value);
             if (state.View.Cluster.Removed.Contains(self))
                 throw new BootException(
                     $"the member {self} has been permanently removed from the cluster; remove its data"
@@ -225,7 +220,7 @@ sealed record BootedStorage(
             {
                 storage.Log.Persist([forced]);
                 start = ForcedNewCluster.Append(start, forced);
-                Server.Log.ClusterForced(logger, self.ToString(), forced.Entries.Count);
+                BootstrapLog.ClusterForced(logger, self.ToString(), forced.Entries.Count);
             }
             return new(clusterId, self, data, storage.Log, storage.Engine, state, start, members);
         }

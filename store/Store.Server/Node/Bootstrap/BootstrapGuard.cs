@@ -13,7 +13,7 @@ namespace Store.Server;
 /// With the first leader this is over: it was asked, and from then on all know this member by its new life.
 /// </summary>
 sealed class BootstrapGuard(
-    ServerOptions options,
+    NodeOptions options,
     PeerNetwork network,
     HttpDialer tls,
     ReplicaLoop loop,

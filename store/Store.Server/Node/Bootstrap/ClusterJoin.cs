@@ -28,7 +28,7 @@ static class ClusterJoin
     /// Who does not listen yet is asked again when it speaks: <see cref="BootstrapGuard"/>.
     /// </summary>
     public static async Task<(ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members)> BeginAsync(
-        ServerOptions options,
+        NodeOptions options,
         HttpDialer tls,
         TimeProvider time,
         CancellationToken cancellationToken
@@ -49,7 +49,7 @@ static class ClusterJoin
 
     /// <summary>Who has told its addresses has served, and voted.</summary>
     /// <param name="self">As another member knows this one.</param>
-    public static void RequireNew(ServerOptions options, ClusterMember? self)
+    public static void RequireNew(NodeOptions options, ClusterMember? self)
     {
         if (self is { ClientUrls.Length: > 0 })
             throw DiskLost(
@@ -59,7 +59,7 @@ static class ClusterJoin
             );
     }
 
-    static BootException DiskLost(ServerOptions options, string why, string then) =>
+    static BootException DiskLost(NodeOptions options, string why, string then) =>
         new(
             $"{why}, but its disk is empty ({options.DataDirectory}): bring its data back, or, if it is lost,"
                 + $" remove the member (etcdctl member remove), add it anew {then}"
@@ -68,7 +68,7 @@ static class ClusterJoin
             ExitCode = ExitCode.DataMissing,
         };
 
-    public static List<string> Others(ServerOptions options) =>
+    public static List<string> Others(NodeOptions options) =>
         [
             .. options
                 .InitialCluster.SelectMany(member => member.PeerUrls)
@@ -78,14 +78,14 @@ static class ClusterJoin
     /// <summary>Asks everybody named in --initial-cluster until one answers. Throws with one clear line when this
     /// member is not in the list.</summary>
     public static async Task<(ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members)> AskAsync(
-        ServerOptions options,
+        NodeOptions options,
         HttpDialer tls,
         TimeProvider time,
         CancellationToken cancellationToken
     )
     {
         InitialMembership.RequireSelf(options);
-        if (options.Discovery is DiscoveryOptions.Service)
+        if (options.MemberDiscovery is { FindsRunningClusters: false })
             throw new BootException(
                 "--discovery-token is for the members of a new cluster: to join one that runs, name its members in"
                     + " --initial-cluster instead of --discovery-endpoints and --discovery-token"
@@ -199,7 +199,7 @@ static class ClusterJoin
 
     static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) FindSelf(
         (ulong ClusterId, IReadOnlyList<ClusterMember> Members) cluster,
-        ServerOptions options
+        NodeOptions options
     )
     {
         var own = options.InitialAdvertisePeerUrls;

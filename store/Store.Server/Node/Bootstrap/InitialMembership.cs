@@ -12,7 +12,7 @@ namespace Store.Server;
 public static class InitialMembership
 {
     /// <summary>Who this member is by the flags. Throws with one clear line when they contradict each other.</summary>
-    public static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) Of(ServerOptions options)
+    public static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) Of(NodeOptions options)
     {
         RequireSelf(options);
         var members = options
@@ -44,7 +44,7 @@ public static class InitialMembership
     }
 
     /// <summary>Of a member that starts for the first time, also into a cluster that runs.</summary>
-    public static void RequireSelf(ServerOptions options)
+    public static void RequireSelf(NodeOptions options)
     {
         if (options.InitialClusterFlaw is { } flaw)
             throw new BootException(flaw);

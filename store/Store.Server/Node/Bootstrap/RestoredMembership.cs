@@ -19,11 +19,11 @@ static class RestoredMembership
         hardState.Term > new Term(1) || hardState.VotedFor != NodeId.None || hardState.Recovering;
 
     /// <exception cref="BootException">The flags name more members than the disk holds.</exception>
-    public static void Compare(ServerOptions options, WalContent content, ClusterView state, ILogger logger)
+    public static void Compare(NodeOptions options, WalContent content, ClusterView state, ILogger logger)
     {
         if (
             HasServed(content.HardState)
-            || options is { ForceNewCluster: true } or { Discovery: not null }
+            || options is { ForceNewCluster: true } or { MemberDiscovery: not null }
             || options.InitialClusterState != InitialClusterState.New
         )
             return;
@@ -39,7 +39,7 @@ static class RestoredMembership
                     + " folder, with the --name, --initial-cluster and --initial-advertise-peer-urls that it is"
                     + " started with"
             );
-        Log.DataNotice(logger, $"{difference}; what the disk holds counts");
+        BootstrapLog.DataNotice(logger, $"{difference}; what the disk holds counts");
     }
 
     /// <summary>A member that was stopped before it served may not have applied its first entries, or not have flushed

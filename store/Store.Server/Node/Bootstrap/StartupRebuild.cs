@@ -9,7 +9,7 @@ namespace Store.Server;
 /// Prepares the rebuild of a member that finds its data corrupt at startup. Nothing is moved until another member of
 /// the cluster has responded, so the last copy of the data stays as it is for `store salvage`.
 /// </summary>
-sealed class StartupRebuild(ServerOptions options, HttpDialer tls, TimeProvider time, ILogger logger)
+sealed class StartupRebuild(NodeOptions options, HttpDialer tls, TimeProvider time, ILogger logger)
 {
     readonly List<CorruptPart> quarantined = [];
 
@@ -32,7 +32,7 @@ sealed class StartupRebuild(ServerOptions options, HttpDialer tls, TimeProvider 
             throw Unrecoverable(options, failure, "there is no other member to rebuild this one from");
 
         var name = part == CorruptPart.Log ? "log" : "state";
-        Log.CorruptAtStartup(logger, name, failure.Message, urls);
+        BootstrapLog.CorruptAtStartup(logger, name, failure.Message, urls);
         Members = await ClusterJoin.FindRunningAsync(owner.ClusterId, urls, tls, time, cancellationToken)
             ?? throw Unrecoverable(
                 options,
@@ -40,14 +40,14 @@ sealed class StartupRebuild(ServerOptions options, HttpDialer tls, TimeProvider 
                 $"no healthy member responds at {string.Join(',', urls)}, so start the others and then this one"
             );
         if (part == CorruptPart.Log)
-            data.QuarantineLog(StateMachine.PointOf, NodeOptions.Wal(options, logger));
+            data.QuarantineLog(StateMachine.PointOf, StorageOptions.Wal(options, logger));
         else
             data.QuarantineState();
         quarantined.Add(part);
-        Log.Quarantined(logger, name);
+        BootstrapLog.Quarantined(logger, name);
     }
 
-    public static BootException Unrecoverable(ServerOptions options, StorageException failure, string reason) =>
+    public static BootException Unrecoverable(NodeOptions options, StorageException failure, string reason) =>
         new(
             $"{failure.Message}; {reason}. If no healthy member is left, restore a backup or run: store salvage"
                 + $" --data-dir {options.DataDirectory}"

@@ -11,7 +11,14 @@ namespace Store.Server;
 /// `--auto-compaction-mode`: keeps so much history, by time or by number of revisions, and less if that does not fit
 /// into memory. Each member runs it; only the leader acts.
 /// </summary>
-sealed class AutoCompactor(ServerOptions options, ReplicaLoop loop, TimeProvider time, ILogger logger)
+/// <param name="describe">Returns etcd's text for an error.</param>
+sealed class AutoCompactor(
+    NodeOptions options,
+    INode loop,
+    Func<StoreError, string> describe,
+    TimeProvider time,
+    ILogger logger
+)
 {
     static readonly TimeSpan RevisionInterval = TimeSpan.FromMinutes(5);
     static readonly TimeSpan PressureInterval = TimeSpan.FromMilliseconds(100);
@@ -35,7 +42,7 @@ sealed class AutoCompactor(ServerOptions options, ReplicaLoop loop, TimeProvider
                 if (!loop.IsLeader || StatePressure.CompactionTarget(loop.View, options.Memory.State) is not { } target)
                     continue;
                 if (!hasWarned)
-                    Log.CompactingEarly(logger, options.Memory.State);
+                    MaintenanceLog.CompactingEarly(logger, options.Memory.State);
                 hasWarned = true;
                 if (!await CompactAsync(target))
                     await Task.Delay(RetryDelay, time, cancellationToken);
@@ -74,22 +81,21 @@ sealed class AutoCompactor(ServerOptions options, ReplicaLoop loop, TimeProvider
     async Task<bool> CompactAsync(Revision target)
     {
         var mode = options.AutoCompactionMode.ToString().ToLowerInvariant();
-        Log.CompactionStarting(logger, mode, target.Value);
+        MaintenanceLog.CompactionStarting(logger, mode, target.Value);
         var started = Stopwatch.GetTimestamp();
         var reply = await loop.ProposeAsync(
-            new Command { Compaction = new CompactionRequest { Revision = target.Value } },
-            CancellationToken.None
+            new Command { Compaction = new CompactionRequest { Revision = target.Value } }
         );
         var error = reply.Error != StoreError.None ? reply.Error : reply.Result!.Error;
         // Somebody else may have compacted as far already: just as good.
         if (error is StoreError.None or StoreError.Compacted)
         {
             var took = GoDuration.Format(Stopwatch.GetElapsedTime(started));
-            Log.CompactionCompleted(logger, mode, target.Value, took);
+            MaintenanceLog.CompactionCompleted(logger, mode, target.Value, took);
             return true;
         }
 
-        Log.CompactionFailed(logger, mode, target.Value, StatusMapping.ToStatus(error).Detail);
+        MaintenanceLog.CompactionFailed(logger, mode, target.Value, describe(error));
         return false;
     }
 }

@@ -48,7 +48,7 @@ sealed class DiskMonitor(
                 else
                     compactedBefore = loop.View.Compacted;
                 if (loop.HasLeader && NextReport() is { } report)
-                    await loop.ProposeAsync(new() { DiskSpace = report }, stopping).WaitAsync(stopping);
+                    await loop.ProposeAsync(new() { DiskSpace = report }).WaitAsync(stopping);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested) { }
@@ -68,10 +68,14 @@ sealed class DiskMonitor(
         StoreMetrics.DiskSpaceLow.Set(isLow ? 1 : 0);
         StoreMetrics.DiskReserveBytes.Set(reserves.Sum(reserve => reserve.HeldBytes));
         if (isLow && !wasLow)
-            Log.DiskSpaceLow(logger, tightest.ReserveBytes / 2 - tightest.Bytes, headrooms.Min(each => each.Inodes));
+            MaintenanceLog.DiskSpaceLow(
+                logger,
+                tightest.ReserveBytes / 2 - tightest.Bytes,
+                headrooms.Min(each => each.Inodes)
+            );
         if (wasLow && !isLow)
         {
-            Log.DiskSpaceSufficient(logger);
+            MaintenanceLog.DiskSpaceSufficient(logger);
             reclaimed = null;
         }
     }
@@ -95,7 +99,7 @@ sealed class DiskMonitor(
         if (!reclaiming.IsCompleted || reclaimed == compacted)
             return;
         await reclaiming;
-        if (await loop.AskAsync(static replica => replica.State.IsCompacting).WaitAsync(stopping))
+        if (await loop.IsCompactingAsync().WaitAsync(stopping))
             return;
         var isFirst = reclaimed is null && compacted == compactedBefore;
         reclaimed = compacted;
@@ -133,16 +137,4 @@ sealed class DiskMonitor(
             // The engine was replaced, or it has failed in a way that the flusher and the replica report.
         }
     }
-}
-
-static partial class Log
-{
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "the disk is almost full or out of inodes; free space, grow the volume, or delete keys and compact"
-    )]
-    public static partial void DiskSpaceLow(ILogger logger, long missingBytes, long freeInodes);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "the disk has enough free space again")]
-    public static partial void DiskSpaceSufficient(ILogger logger);
 }

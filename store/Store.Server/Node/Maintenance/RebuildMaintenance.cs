@@ -61,7 +61,7 @@ sealed class RebuildMaintenance(DataDirectory data, ReplicaLoop loop, TimeProvid
         )
             await Task.Delay(PollInterval, time, stopping);
         Try(data.DeleteQuarantine);
-        Log.RebuiltAfterStartup(logger);
+        MaintenanceLog.RebuiltAfterStartup(logger);
     }
 
     void Try(Action write)
@@ -72,7 +72,7 @@ sealed class RebuildMaintenance(DataDirectory data, ReplicaLoop loop, TimeProvid
         }
         catch (StorageException e)
         {
-            Log.DataNotice(logger, e.Message);
+            BootstrapLog.DataNotice(logger, e.Message);
         }
     }
 }

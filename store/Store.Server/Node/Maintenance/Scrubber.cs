@@ -85,7 +85,7 @@ sealed class Scrubber(
         }
         catch (StorageException e)
         {
-            Log.ScrubFailed(logger, e.Message);
+            MaintenanceLog.ScrubFailed(logger, e.Message);
             return false;
         }
     }
@@ -154,7 +154,7 @@ sealed class Scrubber(
     void Repaired(string problem)
     {
         StoreMetrics.CorruptionsDetected.Add();
-        Log.ScrubRepaired(logger, problem);
+        MaintenanceLog.ScrubRepaired(logger, problem);
     }
 
     T OnWriter<T>(Func<WriteAheadLog, T> operation) =>

@@ -22,10 +22,6 @@ sealed class DialBackCoordinator(PeerNetwork network) : IAsyncDisposable
     readonly Lock gate = new();
     readonly List<(NodeId Peer, Task Serving)> served = [];
 
-    /// <summary>Serves a connection of a kind other than messages. Set once, before a member is added.</summary>
-    public Func<NodeId, PeerChannel, PipeReader, PipeWriter, CancellationToken, Task> Serve { get; set; } =
-        (_, _, _, _, _) => Task.CompletedTask;
-
     /// <exception cref="IOException">The peer did not connect in time.</exception>
     public async Task<Stream> RequestAsync(
         NodeId peer,
@@ -80,7 +76,7 @@ sealed class DialBackCoordinator(PeerNetwork network) : IAsyncDisposable
             if (stream is null)
                 return;
             var input = PipeReader.Create(stream, PeerDialer.ReaderOptions);
-            await Serve(link.Id, channel, input, PipeWriter.Create(stream), closed.Token);
+            await network.ServeChannel(link.Id, channel, input, PipeWriter.Create(stream), closed.Token);
         }
         catch (Exception e) when (PeerServer.EndsConnection(e))
         {

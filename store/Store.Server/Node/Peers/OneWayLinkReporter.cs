@@ -31,7 +31,7 @@ sealed class OneWayLinkReporter(NodeId peer, TimeProvider time, ILogger logger)
             if (isReported)
                 Count(-1);
             if (isReported && isDialed && isAccepted)
-                Log.PeerTwoWay(logger, peer.ToString());
+                PeerLog.PeerTwoWay(logger, peer.ToString());
             (blocked, since, isReported) = (now, time.GetTimestamp(), false);
         }
         if (blocked is null || isReported || time.GetElapsedTime(since) < Delay)
@@ -41,7 +41,7 @@ sealed class OneWayLinkReporter(NodeId peer, TimeProvider time, ILogger logger)
         var reason = isDialed
             ? "the peer does not connect to this member; check this member's peer URLs, firewalls and the peer's log"
             : $"this member cannot connect to the peer: {dialError}";
-        Log.PeerOneWay(logger, peer.ToString(), blocked, reason);
+        PeerLog.PeerOneWay(logger, peer.ToString(), blocked, reason);
     }
 
     void Count(int change) =>

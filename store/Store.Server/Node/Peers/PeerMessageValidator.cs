@@ -20,7 +20,7 @@ sealed class PeerMessageValidator(TimeProvider time, ILogger logger)
     {
         StoreMetrics.PeerMessagesRefused.Add();
         if (lines.MaySay(out var unsaid))
-            Log.PeerMessageRejected(logger, from.ToString(), reason, unsaid);
+            PeerLog.PeerMessageRejected(logger, from.ToString(), reason, unsaid);
     }
 
     /// <summary>Null for a frame that carries no Raft message.</summary>

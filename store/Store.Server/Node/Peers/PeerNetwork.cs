@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.IO.Pipelines;
 using Microsoft.Extensions.Logging;
 using Store.Raft;
 using Store.State;
@@ -74,6 +75,10 @@ sealed class PeerNetwork : IAsyncDisposable
     /// <summary>Another member, which the log or the flags name, says that this one was removed. Called at every
     /// attempt to reach it.</summary>
     public Action ToldRemoved { get; set; } = () => { };
+
+    /// <summary>Serves a request or snapshot connection, whichever member dialed it. Set once.</summary>
+    public Func<NodeId, PeerChannel, PipeReader, PipeWriter, CancellationToken, Task> ServeChannel { get; set; } =
+        (_, _, _, _, _) => Task.CompletedTask;
 
     public ClusterView Cluster => Volatile.Read(ref cluster);
 
@@ -225,7 +230,7 @@ sealed class PeerNetwork : IAsyncDisposable
 
     internal void DialFailed(NodeId id, Exception reason)
     {
-        Log.PeerNotReached(Logger, id.ToString(), reason.Message);
+        PeerLog.PeerNotReached(Logger, id.ToString(), reason.Message);
         if (reason is NotUpgradedException { IsBackendDown: false })
             news.NotUpgraded(id, reason.Message);
         if (IsConnected(id))
@@ -237,7 +242,7 @@ sealed class PeerNetwork : IAsyncDisposable
     /// <summary>A connection that this member served has ended.</summary>
     internal void ConnectionEnded(NodeId id, Exception reason)
     {
-        Log.PeerHungUp(Logger, id.ToString(), reason.Message);
+        PeerLog.PeerHungUp(Logger, id.ToString(), reason.Message);
         if (reason is InvalidDataException)
             Validator.Reject(id, reason.Message);
     }
@@ -283,7 +288,7 @@ sealed class PeerNetwork : IAsyncDisposable
                 : $"this member {FormerData}",
             _ => "it speaks another version of the peer protocol",
         };
-        Log.PeerRefused(Logger, id.ToString(), reason);
+        PeerLog.PeerRefused(Logger, id.ToString(), reason);
     }
 
     internal const string FormerData =

@@ -13,13 +13,12 @@ namespace Store.Server;
 /// </summary>
 sealed class PeerServer(PeerNetwork network, ILogger logger)
 {
+    static readonly byte[] NotAnUpgrade =
+        "this path is for cluster members; a proxy must pass WebSocket upgrades and all request headers\n"u8.ToArray();
+
     readonly Lock gate = new();
     readonly HashSet<(NodeId From, PeerChannel Channel, string Reason)> refusalsLogged = [];
     readonly LineRate refusals = new(TimeProvider.System);
-
-    public PeerRpcHandler? Questions { get; set; }
-
-    public SnapshotInbox? Snapshots { get; set; }
 
     /// <summary>Whether the exception is a normal way for a peer connection to end.</summary>
     public static bool EndsConnection(Exception exception) =>
@@ -32,12 +31,12 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
         var upgrade = http.Features.GetRequiredFeature<IHttpUpgradeFeature>();
         if (!upgrade.IsUpgradableRequest || PeerHandshake.Parse(name => headers[name]) is not { } hello)
         {
-            await PlainResponse.WriteAsync(
-                http,
-                upgrade.IsUpgradableRequest ? StatusCodes.Status400BadRequest : StatusCodes.Status426UpgradeRequired,
-                PlainResponse.Text,
-                "this path is for cluster members; a proxy must pass WebSocket upgrades and all request headers\n"
-            );
+            http.Response.StatusCode = upgrade.IsUpgradableRequest
+                ? StatusCodes.Status400BadRequest
+                : StatusCodes.Status426UpgradeRequired;
+            http.Response.ContentType = "text/plain; charset=utf-8";
+            http.Response.ContentLength = NotAnUpgrade.Length;
+            await http.Response.Body.WriteAsync(NotAnUpgrade, http.RequestAborted);
             return;
         }
         var refusal =
@@ -63,21 +62,6 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
         }
     }
 
-    /// <summary>Serves a connection of a kind other than messages, whichever member dialed it.</summary>
-    public Task ServeChannelAsync(
-        NodeId from,
-        PeerChannel channel,
-        PipeReader input,
-        PipeWriter output,
-        CancellationToken closed
-    ) =>
-        channel switch
-        {
-            PeerChannel.Requests when Questions is { } questions => questions.ServeAsync(input, output, closed),
-            PeerChannel.Snapshot when Snapshots is { } snapshots => snapshots.ReceiveAsync(from, input, output, closed),
-            _ => Task.CompletedTask,
-        };
-
     async Task ServeUpgradedAsync(HttpContext http, PeerHandshake hello)
     {
         // The stream that the upgrade returns would add a copy of every message.
@@ -97,7 +81,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
         );
         if (hello.Channel != PeerChannel.Messages)
         {
-            await ServeChannelAsync(hello.From, hello.Channel, transport.Input, transport.Output, closed.Token);
+            await network.ServeChannel(hello.From, hello.Channel, transport.Input, transport.Output, closed.Token);
             await closed.CancelAsync();
             return;
         }
@@ -149,6 +133,6 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
                 return;
             }
         }
-        Log.PeerTurnedAway(logger, hello.From.ToString(), reason, unsaid);
+        PeerLog.PeerTurnedAway(logger, hello.From.ToString(), reason, unsaid);
     }
 }

@@ -23,22 +23,22 @@ sealed class PeerStatusLogger(NodeId self, TimeProvider time, ILogger logger)
     public void Connected(NodeId id)
     {
         outages.TryRemove(id, out _);
-        Log.PeerConnected(logger, id.ToString());
-        Log.StreamEstablished(logger, Stream, self.ToString(), id.ToString());
+        PeerLog.PeerConnected(logger, id.ToString());
+        PeerLog.StreamEstablished(logger, Stream, self.ToString(), id.ToString());
     }
 
     public void Lost(NodeId id, string error)
     {
         notUpgraded.TryRemove(id, out _);
-        Log.StreamLost(logger, Stream, self.ToString(), id.ToString(), error);
-        Log.PeerInactive(logger, id.ToString(), error);
+        PeerLog.StreamLost(logger, Stream, self.ToString(), id.ToString(), error);
+        PeerLog.PeerInactive(logger, id.ToString(), error);
     }
 
     /// <summary>Logs a misconfigured proxy at once, and not again for each retry.</summary>
     public void NotUpgraded(NodeId id, string error)
     {
         if (notUpgraded.TryAdd(id, error))
-            Log.PeerRefused(logger, id.ToString(), error);
+            PeerLog.PeerRefused(logger, id.ToString(), error);
     }
 
     /// <summary>An attempt to connect has failed.</summary>
@@ -46,7 +46,7 @@ sealed class PeerStatusLogger(NodeId self, TimeProvider time, ILogger logger)
     {
         var outage = outages.GetOrAdd(id, _ => new(time.GetTimestamp(), new(time, ProbePause)));
         if (time.GetElapsedTime(outage.Since) >= ProbePatience && outage.Probes.MaySay())
-            Log.PeerUnhealthy(logger, "ROUND_TRIPPER_RAFT_MESSAGE", id.ToString(), "0s", error);
+            PeerLog.PeerUnhealthy(logger, "ROUND_TRIPPER_RAFT_MESSAGE", id.ToString(), "0s", error);
     }
 
     sealed record Outage(long Since, LinePause Probes);

@@ -14,6 +14,7 @@ namespace Store.Server;
 static class AppliedText
 {
     const int OperationsMax = 8;
+    const int KeyCharsMax = 1 << 10;
 
     public static string Of(AppliedEntries applied)
     {
@@ -74,5 +75,6 @@ static class AppliedText
     static string Range(ByteString key, ByteString end) =>
         end.IsEmpty ? $"key:{Key(key)} " : $"key:{Key(key)} range_end:{Key(end)} ";
 
-    static string Key(ByteString key) => $"\"{AuditedRequest.Shorten(key.ToStringUtf8())}\"";
+    static string Key(ByteString key) =>
+        key.ToStringUtf8() is var text && text.Length > KeyCharsMax ? $"\"{text[..KeyCharsMax]}...\"" : $"\"{text}\"";
 }

@@ -21,9 +21,9 @@ sealed class AuthChangeLogger(AuthView told, ILogger logger)
         TellRoles(before.Roles, auth.Roles);
         TellUsers(before, auth);
         if (auth.Enabled && auth.EnabledSince != before.EnabledSince)
-            Log.AuthEnabled(logger);
+            ReplicationLog.AuthEnabled(logger);
         else if (!auth.Enabled && before.Enabled)
-            Log.AuthDisabled(logger);
+            ReplicationLog.AuthDisabled(logger);
     }
 
     void TellUsers(AuthView before, AuthView auth)
@@ -31,13 +31,13 @@ sealed class AuthChangeLogger(AuthView told, ILogger logger)
         foreach (var user in auth.Users.Values)
         {
             if (!before.Users.TryGetValue(user.Name, out var known))
-                Log.UserAdded(logger, user.Name);
+                ReplicationLog.UserAdded(logger, user.Name);
             else if (known.PasswordSince != user.PasswordSince)
-                Log.PasswordChanged(logger, user.Name, user.Roles);
+                ReplicationLog.PasswordChanged(logger, user.Name, user.Roles);
             TellRolesOf(user, known?.Roles ?? [], auth);
         }
         foreach (var gone in before.Users.Values.Where(user => !auth.Users.ContainsKey(user.Name)))
-            Log.UserDeleted(logger, gone.Name, gone.Roles);
+            ReplicationLog.UserDeleted(logger, gone.Name, gone.Roles);
     }
 
     void TellRolesOf(AuthUser user, ImmutableArray<string> before, AuthView auth)
@@ -45,11 +45,11 @@ sealed class AuthChangeLogger(AuthView told, ILogger logger)
         if (before == user.Roles)
             return;
         foreach (var role in user.Roles.Except(before, StringComparer.Ordinal))
-            Log.RoleGranted(logger, user.Name, user.Roles, role);
+            ReplicationLog.RoleGranted(logger, user.Name, user.Roles, role);
         // A role that is deleted leaves its users without a word.
         foreach (var role in before.Except(user.Roles, StringComparer.Ordinal))
             if (role == AuthView.Root || auth.Roles.ContainsKey(role))
-                Log.RoleRevoked(logger, user.Name, before, user.Roles, role);
+                ReplicationLog.RoleRevoked(logger, user.Name, before, user.Roles, role);
     }
 
     void TellRoles(ImmutableDictionary<string, AuthRole> before, ImmutableDictionary<string, AuthRole> roles)
@@ -57,17 +57,22 @@ sealed class AuthChangeLogger(AuthView told, ILogger logger)
         foreach (var role in roles.Values)
         {
             if (!before.TryGetValue(role.Name, out var known))
-                Log.RoleCreated(logger, role.Name);
+                ReplicationLog.RoleCreated(logger, role.Name);
             if (ReferenceEquals(known, role))
                 continue;
             var permissions = known?.Permissions ?? [];
             foreach (var granted in role.Permissions.Except(permissions))
-                Log.PermissionGranted(logger, role.Name, granted.Type.ToString().ToUpperInvariant());
+                ReplicationLog.PermissionGranted(logger, role.Name, granted.Type.ToString().ToUpperInvariant());
             foreach (var revoked in permissions.Where(each => !role.Permissions.Any(now => IsSameRange(now, each))))
-                Log.PermissionRevoked(logger, role.Name, revoked.Key.ToStringUtf8(), revoked.RangeEnd.ToStringUtf8());
+                ReplicationLog.PermissionRevoked(
+                    logger,
+                    role.Name,
+                    revoked.Key.ToStringUtf8(),
+                    revoked.RangeEnd.ToStringUtf8()
+                );
         }
         foreach (var gone in before.Keys.Where(name => !roles.ContainsKey(name)))
-            Log.RoleDeleted(logger, gone);
+            ReplicationLog.RoleDeleted(logger, gone);
     }
 
     static bool IsSameRange(RangePermission a, RangePermission b) => a.Key == b.Key && a.RangeEnd == b.RangeEnd;

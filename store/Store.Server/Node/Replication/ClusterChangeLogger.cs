@@ -22,23 +22,23 @@ sealed class ClusterChangeLogger(ulong clusterId, NodeId self, ILogger logger)
         foreach (var member in cluster.Members.Values)
         {
             if (!before.Members.TryGetValue(member.Id, out var known))
-                Log.MemberAdded(logger, id, member.Id.ToString(), member.PeerUrls, member.IsLearner);
+                ReplicationLog.MemberAdded(logger, id, member.Id.ToString(), member.PeerUrls, member.IsLearner);
             else if (known.IsLearner && !member.IsLearner)
-                Log.MemberPromoted(logger, id, member.Id.ToString());
+                ReplicationLog.MemberPromoted(logger, id, member.Id.ToString());
             else if (!known.PeerUrls.SequenceEqual(member.PeerUrls, StringComparer.Ordinal))
-                Log.MemberUpdated(logger, id, self.ToString(), member.Id.ToString(), member.PeerUrls);
+                ReplicationLog.MemberUpdated(logger, id, self.ToString(), member.Id.ToString(), member.PeerUrls);
         }
         foreach (var gone in before.Members.Values.Where(member => !cluster.Members.ContainsKey(member.Id)))
-            Log.MemberRemoved(logger, id, gone.Id.ToString(), gone.PeerUrls);
+            ReplicationLog.MemberRemoved(logger, id, gone.Id.ToString(), gone.PeerUrls);
         foreach (var alarm in cluster.Alarms.Except(before.Alarms))
-            Log.AlarmRaised(logger, NameOf(alarm), new NodeId(alarm.MemberID).ToString());
+            ReplicationLog.AlarmRaised(logger, NameOf(alarm), new NodeId(alarm.MemberID).ToString());
         foreach (var alarm in before.Alarms.Except(cluster.Alarms))
-            Log.AlarmDisarmed(logger, NameOf(alarm), new NodeId(alarm.MemberID).ToString());
+            ReplicationLog.AlarmDisarmed(logger, NameOf(alarm), new NodeId(alarm.MemberID).ToString());
         if (cluster.Version == before.Version)
             return;
         if (before.Version.Length == 0)
-            Log.ClusterVersionSet(logger, id, cluster.Version);
-        Log.ClusterVersionUpdated(logger, cluster.Version);
+            ReplicationLog.ClusterVersionSet(logger, id, cluster.Version);
+        ReplicationLog.ClusterVersionUpdated(logger, cluster.Version);
     }
 
     static string NameOf(AlarmMember alarm) => alarm.Alarm.ToString().ToUpperInvariant();

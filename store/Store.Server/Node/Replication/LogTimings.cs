@@ -6,7 +6,7 @@ namespace Store.Server;
 /// When entries went to the own log and were durable, and since when there is a leader. A few timestamps for each turn
 /// of the loop, whatever the number of requests in it. The loop's thread writes, and any thread reads.
 /// </summary>
-sealed class LogTimings(TimeProvider time)
+public sealed class LogTimings(TimeProvider time)
 {
     readonly Queue<LogWrite> underWay = new();
     long oldest;
@@ -66,25 +66,15 @@ sealed class LogTimings(TimeProvider time)
 /// <summary>A sync of the own log.</summary>
 /// <param name="Sequence">Up to this write all are durable.</param>
 /// <param name="Ended">A timestamp.</param>
-readonly record struct LogSync(ulong Sequence, long Ended);
+public readonly record struct LogSync(ulong Sequence, long Ended);
 
 /// <summary>Entries that went to the own log together, in timestamps.</summary>
 /// <param name="Logged">Handed to the log; on a follower the leader has taken them then.</param>
-sealed record LogWrite(LogIndex Last, ulong Sequence, long Logged)
+public sealed record LogWrite(LogIndex Last, ulong Sequence, long Logged)
 {
     /// <summary>Durable; zero until then.</summary>
     public long Persisted { get; set; }
 
     /// <summary>When the replica's thread was told. It may have been busy with a large request until then.</summary>
     public long Heard { get; set; }
-}
-
-/// <summary>While something was missing, in timestamps.</summary>
-sealed record TimeInterval(long Began, long Ended)
-{
-    public const long Lasts = long.MaxValue;
-
-    public static TimeInterval None { get; } = new(0, 0);
-
-    public bool IsNow => Ended == Lasts;
 }

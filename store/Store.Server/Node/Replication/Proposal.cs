@@ -2,11 +2,20 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>The answer that somebody waits for.</summary>
-/// <param name="request">Whose steps are noted, if anybody's. The loop leaves it alone once the answer is
-/// there.</param>
-sealed class Proposal(RunningRequest? request)
+/// <summary>The pending reply to a proposal.</summary>
+sealed class Proposal(IProposalTimings? timings)
     : TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
-    public RunningRequest? Request => request;
+    public IProposalTimings? Timings => timings;
+}
+
+/// <summary>Receives the timestamps of a proposal's stages, for the slow request log.</summary>
+public interface IProposalTimings
+{
+    /// <summary>The write that appended the entry to the local log.</summary>
+    LogWrite? Write { get; set; }
+
+    long Applying { get; set; }
+
+    long Applied { get; set; }
 }

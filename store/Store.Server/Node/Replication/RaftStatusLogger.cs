@@ -38,9 +38,9 @@ sealed class RaftStatusLogger(ILogger logger)
         if (status.Recovery == (before?.Recovery ?? RecoveryPhase.None))
             return;
         if (status.RecoveryText is { } text)
-            Log.LogRecovering(logger, text);
+            ReplicationLog.LogRecovering(logger, text);
         else
-            Log.LogRecovered(logger);
+            ReplicationLog.LogRecovered(logger);
     }
 
     void TellLeader(NodeId before, RaftStatus status)
@@ -60,7 +60,7 @@ sealed class RaftStatusLogger(ILogger logger)
     }
 
     void Say(string name, string message, LogLevel level = LogLevel.Information) =>
-        Log.Write(logger, level, name, message, Fields);
+        logger.Log(level, new EventId(0, name), Fields, null, (_, _) => message);
 
     static string Words(MembershipConfig config) =>
         $"voters=({Numbers(config.Voters)})"

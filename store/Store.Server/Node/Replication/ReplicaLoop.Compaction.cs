@@ -48,4 +48,6 @@ public sealed partial class ReplicaLoop
         Compacted(view.Compacted, took);
         return false;
     }
+
+    public Task<bool> IsCompactingAsync() => AskAsync(static replica => replica.State.IsCompacting);
 }

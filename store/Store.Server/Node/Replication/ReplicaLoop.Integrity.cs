@@ -22,14 +22,10 @@ public sealed partial class ReplicaLoop
 
     public StateCondition Condition => condition;
 
-    /// <summary>The error for a request that has hit corrupt data. Clients retry the first kind on another member.
-    /// </summary>
-    internal StoreError CorruptReadError =>
+    public StoreError CorruptReadError =>
         unrepairable || view.Cluster.Members.Count == 1 ? StoreError.StateCorrupt : StoreError.MemberRebuilding;
 
-    /// <summary>Canceled when this member stops applying because of its state, so that its streams end. The token is
-    /// replaced afterwards: get it for each stream.</summary>
-    internal CancellationToken Distrusted => Volatile.Read(ref distrusted).Token;
+    public CancellationToken Distrusted => Volatile.Read(ref distrusted).Token;
 
     /// <summary>
     /// At the leader: reads everything that members hold at the present revision and compares it (HashKV). The running
@@ -62,7 +58,7 @@ public sealed partial class ReplicaLoop
         }
 
         var verdict = comparison.Judge(now.Config);
-        Log.ContentCompared(logger, published.Revision.Value, comparison.Count, verdict.Diverged.Count);
+        ReplicationLog.ContentCompared(logger, published.Revision.Value, comparison.Count, verdict.Diverged.Count);
         Post(replica => replica.ReportDiverged(verdict.Undecidable ? [NodeId.None] : verdict.Diverged));
         return true;
     }
@@ -152,7 +148,7 @@ public sealed partial class ReplicaLoop
         }
         replica.ReportSnapshot(to, LogIndex.Zero, delivered: false);
         if (replica.Condition == StateCondition.Healthy && !replica.State.IsCorrupt && withheld.MaySay())
-            Log.SnapshotWithheld(logger, to.ToString());
+            ReplicationLog.SnapshotWithheld(logger, to.ToString());
     }
 
     void FollowVerdicts(StateView published)
@@ -163,14 +159,14 @@ public sealed partial class ReplicaLoop
         foreach (var member in cluster.Diverged.Except(diverged))
         {
             if (member == status.Id)
-                Log.Diverged(logger, member.ToString(), published.Applied.Value);
+                ReplicationLog.Diverged(logger, member.ToString(), published.Applied.Value);
             else
-                Log.PeerDiverged(logger, member.ToString(), published.Applied.Value);
+                ReplicationLog.PeerDiverged(logger, member.ToString(), published.Applied.Value);
         }
         foreach (var member in cluster.Corrupted.Except(corrupted).Remove(status.Id))
-            Log.PeerCorrupt(logger, member.ToString(), published.Applied.Value);
+            ReplicationLog.PeerCorrupt(logger, member.ToString(), published.Applied.Value);
         foreach (var member in diverged.Union(corrupted).Where(member => !cluster.NeedsRebuild(member)))
-            Log.CorruptAlarmCleared(logger, member.ToString(), published.Applied.Value);
+            ReplicationLog.CorruptAlarmCleared(logger, member.ToString(), published.Applied.Value);
         (diverged, corrupted) = (cluster.Diverged, cluster.Corrupted);
     }
 
@@ -184,17 +180,17 @@ public sealed partial class ReplicaLoop
         StoreMetrics.StateCorrupt.Set(condition == StateCondition.Healthy ? 0 : 1);
         StoreMetrics.StateUnrepairable.Set(unrepairable ? 1 : 0);
         if (unrepairable && condition == StateCondition.Halted)
-            Log.StateHalted(logger);
+            ReplicationLog.StateHalted(logger);
         else if (unrepairable)
-            Log.StateUnrepairable(logger);
+            ReplicationLog.StateUnrepairable(logger);
         if (condition == before)
             return;
         if (condition == StateCondition.Healthy)
-            Log.StateHealthy(logger);
+            ReplicationLog.StateHealthy(logger);
         else if (condition == StateCondition.Rebuilding)
-            Log.StateRebuilding(logger);
+            ReplicationLog.StateRebuilding(logger);
         else if (condition == StateCondition.Degraded && before == StateCondition.Rebuilding)
-            Log.RebuildPostponed(logger);
+            ReplicationLog.RebuildPostponed(logger);
         // The callbacks run on the thread pool. The source is not disposed: streams may still hold its token.
         if (condition is StateCondition.Rebuilding or StateCondition.Halted)
             _ = Interlocked.Exchange(ref distrusted, new()).CancelAsync();

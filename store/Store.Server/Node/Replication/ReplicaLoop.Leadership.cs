@@ -11,9 +11,7 @@ public sealed partial class ReplicaLoop
 
     internal Leadership Leadership => leadership;
 
-    /// <summary>There is a leader, or its successor has been in election for less than an election timeout. Requests
-    /// that require a leader wait then, so that a planned transfer does not fail them.</summary>
-    internal bool ExpectsLeader
+    public bool ExpectsLeader
     {
         get
         {

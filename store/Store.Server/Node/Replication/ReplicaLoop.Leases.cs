@@ -17,12 +17,10 @@ public sealed partial class ReplicaLoop
     /// <summary>See <see cref="LeaseRenewal.IsPending"/>.</summary>
     List<(LeaseId Id, TaskCompletionSource<LeaseRenewal> Answer)> pendingRenewals = [];
 
-    /// <summary>Extends the lease at the leader. Retried if the leader changes.</summary>
     public async Task<LeaseRenewal> RenewLeaseAsync(LeaseId id, CancellationToken cancellationToken) =>
         await RetryAtLeaderAsync(current => TryRenewAsync(current, id), cancellationToken)
         ?? new(StoreError.Timeout, 0);
 
-    /// <summary>Queries the leader for the remaining time. Retried if the leader changes.</summary>
     public async Task<LeaseRemaining> LeaseTimeToLiveAsync(LeaseId id, CancellationToken cancellationToken) =>
         await RetryAtLeaderAsync(current => TryTimeToLiveAsync(current, id), cancellationToken)
         ?? new(StoreError.Timeout, 0, 0);
@@ -153,4 +151,6 @@ public sealed partial class ReplicaLoop
             answer.TrySetResult(new(StoreError.Stopped, 0));
         }
     }
+
+    public Task<T> ReadLeasesAsync<T>(Func<LeaseReader, T> query) => AskAsync(replica => query(new(replica)));
 }

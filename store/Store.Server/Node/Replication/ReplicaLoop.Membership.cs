@@ -21,7 +21,7 @@ public sealed partial class ReplicaLoop
             return new(change.RequestId, flaw, null);
         if (
             kind is not (ConfigChangeKind.Remove or ConfigChangeKind.Promote)
-            && !ClusterService.AreUrls(change.Member.PeerURLs)
+            && !MemberUrls.AreValid(change.Member.PeerURLs)
         )
             return new(change.RequestId, StoreError.MemberBadUrls, null);
         var answer = new Proposal(null);

@@ -15,16 +15,18 @@ namespace Store.Server;
 /// inputs.
 /// </para>
 /// </summary>
-public sealed partial class ReplicaLoop : IDisposable
+public sealed partial class ReplicaLoop : INode, IDisposable
 {
     /// <summary>What is left to do then waits for what has arrived meanwhile: a member that catches up has much to
     /// apply.</summary>
     static readonly TimeSpan TurnMax = TimeSpan.FromMilliseconds(10);
 
+    const int QueuedRequestsMax = 10_000;
+
     readonly Replica replica;
     readonly LogWriter writer;
     readonly PeerNetwork network;
-    readonly LoopOptions options;
+    readonly NodeOptions options;
     readonly TimeProvider time;
     readonly ILogger logger;
     readonly LoopInbox inbox;
@@ -38,6 +40,7 @@ public sealed partial class ReplicaLoop : IDisposable
     readonly HeartbeatProxy signs;
     readonly ThreadCpuClock cpu = new();
     readonly LoopWatchdog watchdog;
+    readonly PauseDetector pauses;
     readonly Thread thread;
     readonly Dictionary<ulong, Proposal> answers = [];
     readonly Dictionary<ulong, TaskCompletionSource<StoreError>> reads = [];
@@ -55,7 +58,7 @@ public sealed partial class ReplicaLoop : IDisposable
         Replica replica,
         LogWriter writer,
         PeerNetwork network,
-        LoopOptions options,
+        NodeOptions options,
         TimeProvider time,
         ILogger logger
     )
@@ -68,8 +71,8 @@ public sealed partial class ReplicaLoop : IDisposable
             time,
             logger
         );
-        inbox = new(options.QueuedRequestsMax, options.QueuedBytesMax);
-        ticks = new(time, options.TickInterval);
+        inbox = new(QueuedRequestsMax, options.Memory.Proposals + options.RequestBytesMax);
+        ticks = new(time, options.HeartbeatInterval);
         steps = new(time);
         clock = new(time, KernelClocks.SinceBoot, logger);
         slowApplies = new(time);
@@ -80,44 +83,32 @@ public sealed partial class ReplicaLoop : IDisposable
         status = replica.Status;
         lastRequestId = FirstRequestId(status.Id);
         leadership = new(status.Term, status.Leader);
-        watchdog = new(time, options.TickInterval, cpu.Read);
-        signs = new(time, options.TickInterval, () => status, SendUnlessBlocked);
-        Standstill = new(time, options.TickInterval);
+        watchdog = new(time, options.HeartbeatInterval, cpu.Read);
+        signs = new(time, options.HeartbeatInterval, () => status, SendUnlessBlocked);
+        pauses = new(time, options.HeartbeatInterval);
         thread = new(Run) { Name = "replica", IsBackground = true };
     }
 
-    /// <summary>The newest published state; for serializable reads, and after <see cref="ReadIndexAsync"/> for
-    /// linearizable ones.</summary>
     public StateView View => view;
 
-    /// <summary>The current time, as this member would record it for a revision.</summary>
-    internal ClockReading Clock => clock.Read() with { Estimate = replica.ClockEstimate };
+    public ClockReading Clock => clock.Read() with { Estimate = replica.ClockEstimate };
 
-    /// <summary>What requests wait for.</summary>
-    internal LogTimings Steps => steps;
+    public LogTimings Timings => steps;
 
-    /// <summary>When nothing of this process ran.</summary>
-    internal PauseDetector Standstill { get; }
+    public TimeInterval LastPause => pauses.Last;
 
-    /// <summary>How long the loop has been blocked. Zero, or one tick, while it is idle or working.</summary>
-    internal TimeSpan Stalled => watchdog.Stalled;
+    public TimeSpan Stalled => watchdog.Stalled;
 
-    /// <summary>The loop has been blocked for so long that every request has timed out.</summary>
-    internal bool IsStuck => Stalled >= options.RequestTimeout;
+    public bool IsStuck => Stalled >= options.RequestTimeout;
 
-    /// <summary>How consensus stands, refreshed after each turn.</summary>
     public RaftStatus Status => status;
 
-    /// <summary>Called on the loop's thread after each new view was published, with that view. Must return at
-    /// once.</summary>
     public event Action<StateView>? Published;
 
     /// <summary>Called on the loop's thread when another member leads, or none (<see cref="RaftStatus.Leader"/> is then
     /// zero). Must return at once.</summary>
-    public event Action<RaftStatus>? LeadershipChanged;
+    internal event Action<RaftStatus>? LeadershipChanged;
 
-    /// <summary>Called on the loop's thread before the view with the login is published: whoever finds its index
-    /// applied finds the token, too. Must return at once.</summary>
     public event Action<GrantedToken>? TokenGranted;
 
     /// <summary>Set before <see cref="Start"/>: what the loop cannot do itself.</summary>
@@ -139,18 +130,7 @@ public sealed partial class ReplicaLoop : IDisposable
         thread.Start();
     }
 
-    /// <summary>Proposes the command under a fresh request id and waits until it is applied here. Never throws for
-    /// expected outcomes.</summary>
-    /// <param name="cancellationToken">Looked at before the command is queued; afterwards its fate is not the caller's
-    /// to change, and the time it takes is bounded.</param>
-    public Task<Reply> ProposeAsync(Command command, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        return ProposeAsync(command, request: null);
-    }
-
-    /// <param name="request">Whose steps are noted; it must not end before the answer is there.</param>
-    internal Task<Reply> ProposeAsync(Command command, RunningRequest? request)
+    public Task<Reply> ProposeAsync(Command command, IProposalTimings? timings = null)
     {
         var id = NextRequestId();
         // In the log, a write that is going to be rejected would still use up the disk reserve.
@@ -164,44 +144,18 @@ public sealed partial class ReplicaLoop : IDisposable
             return Task.FromResult(new Reply(id, StoreError.RequestTooLarge, null));
         var bytes = EntryMemory.Take(size);
         command.WriteTo(bytes.Span);
-        return ProposeAsync(id, bytes, request);
+        var answer = new Proposal(timings);
+        return inbox.TryPropose(id, bytes, answer)
+            ? answer.Task
+            : Task.FromResult(new Reply(id, stopping ? StoreError.Stopped : StoreError.TooManyRequests, null));
     }
 
-    /// <summary>The same for an encoded PutRequest that <see cref="PutFields.TryRead"/> has read: it goes into the log
-    /// as it came.</summary>
-    internal Task<Reply> ProposePutAsync(ReadOnlySpan<byte> put, RunningRequest? request)
-    {
-        var id = NextRequestId();
-        if (view.Cluster.IsDiskFull)
-            return Task.FromResult(new Reply(id, StoreError.NoSpace, null));
-        var quotaBytes = replica.State.SealedQuotaBytes;
-        var size = PutCommand.Size(id, quotaBytes, put.Length);
-        if (size > options.RequestBytesMax)
-            return Task.FromResult(new Reply(id, StoreError.RequestTooLarge, null));
-        var bytes = EntryMemory.Take(size);
-        PutCommand.Write(bytes.Span, id, quotaBytes, put);
-        return ProposeAsync(id, bytes, request);
-    }
-
-    Task<Reply> ProposeAsync(ulong id, ReadOnlyMemory<byte> command, RunningRequest? request)
-    {
-        request?.Enter(RequestSteps.Leader);
-        var answer = new Proposal(request);
-        if (!inbox.TryPropose(id, command, answer))
-            return Task.FromResult(new Reply(id, stopping ? StoreError.Stopped : StoreError.TooManyRequests, null));
-        return answer.Task;
-    }
-
-    /// <summary>Completes with None when <see cref="View"/> is at least as new as every write acknowledged before the
-    /// call. Waiting reads share rounds.</summary>
     public ValueTask<StoreError> ReadIndexAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         return new(inbox.Read());
     }
 
-    /// <summary>Checked and proposed by the leader, wherever it is; the answer comes when the change is applied there,
-    /// and <see cref="View"/> shows it here.</summary>
     public async Task<Reply> ChangeMembershipAsync(
         ConfigChangeKind kind,
         MemberChange change,
@@ -225,7 +179,6 @@ public sealed partial class ReplicaLoop : IDisposable
         }
     }
 
-    /// <summary>Only at a leader; elsewhere NotLeader, as etcd has it.</summary>
     public async Task<StoreError> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken)
     {
         var id = NextRequestId();
@@ -241,7 +194,7 @@ public sealed partial class ReplicaLoop : IDisposable
     }
 
     /// <summary>Runs on the loop's thread between turns; for rare questions only.</summary>
-    public Task<T> AskAsync<T>(Func<Replica, T> question)
+    internal Task<T> AskAsync<T>(Func<Replica, T> question)
     {
         var answer = NewAnswer<T>();
         var posted = inbox.Post(replica =>
@@ -284,7 +237,7 @@ public sealed partial class ReplicaLoop : IDisposable
             thread.Join();
         signs.Dispose();
         watchdog.Dispose();
-        Standstill.Dispose();
+        pauses.Dispose();
         FailWaiting();
     }
 
@@ -399,17 +352,17 @@ public sealed partial class ReplicaLoop : IDisposable
         {
             diskHangs = !diskHangs;
             if (diskHangs)
-                Log.DiskHangs(logger);
+                ReplicationLog.DiskHangs(logger);
             else
-                Log.DiskWorksAgain(logger);
+                ReplicationLog.DiskWorksAgain(logger);
         }
         if (skipped > TimeSpan.Zero && replica.IsLeader)
         {
             StoreMetrics.HeartbeatSendFailures.Add();
             lateness.TellHeartbeat(skipped);
         }
-        if (skipped > options.TickInterval * 10)
-            Log.LoopStalled(logger, (long)skipped.TotalMilliseconds);
+        if (skipped > options.HeartbeatInterval * 10)
+            ReplicationLog.LoopStalled(logger, (long)skipped.TotalMilliseconds);
     }
 
     /// <summary>A turn in which something was applied is taken for the apply: the rest of it only moves what is in
@@ -424,7 +377,7 @@ public sealed partial class ReplicaLoop : IDisposable
         {
             StoreMetrics.SlowApplies.Add();
             if (slowApplies.MaySay(out var unsaid))
-                Log.ApplySlow(
+                ReplicationLog.ApplySlow(
                     logger,
                     GoDuration.Format(apply),
                     GoDuration.Format(options.SlowApply),
@@ -480,7 +433,7 @@ public sealed partial class ReplicaLoop : IDisposable
         if (replica.State.Refused > toldRefused)
         {
             toldRefused = replica.State.Refused;
-            Log.EntryPassedOver(logger, toldRefused.Value);
+            ReplicationLog.EntryPassedOver(logger, toldRefused.Value);
         }
         network.Follow(published.Cluster);
         FollowVerdicts(published);
@@ -495,7 +448,7 @@ public sealed partial class ReplicaLoop : IDisposable
         for (var i = 0; i < entries.Count; i++)
         {
             if (answers.TryGetValue(PutCommand.RequestIdOf(entries[i]), out var answer))
-                answer.Request?.Write = write;
+                answer.Timings?.Write = write;
         }
     }
 
@@ -515,7 +468,7 @@ public sealed partial class ReplicaLoop : IDisposable
             }
             if (!answers.Remove(replies[i].RequestId, out var answer))
                 continue;
-            if (answer.Request is { } request && replies[i].Result is not null)
+            if (answer.Timings is { } request && replies[i].Result is not null)
                 (request.Applying, request.Applied) = (applying, applied);
             answer.TrySetResult(replies[i]);
         }

@@ -7,7 +7,7 @@ namespace Store.Server;
 /// Tells in etcd's words that reads wait for a leader, and that a leader is late. Alerts count such lines over minutes:
 /// one each few seconds is enough, where etcd has two a second. For the loop's thread.
 /// </summary>
-sealed class SlowLeaderLogger(TimeProvider time, LoopOptions options, ILogger logger)
+sealed class SlowLeaderLogger(TimeProvider time, NodeOptions options, ILogger logger)
 {
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
@@ -23,13 +23,13 @@ sealed class SlowLeaderLogger(TimeProvider time, LoopOptions options, ILogger lo
             return;
         retries = now;
         if (slowReads.MaySay())
-            Log.ReadIndexSlow(logger, readId, "500ms");
+            ReplicationLog.ReadIndexSlow(logger, readId, "500ms");
     }
 
     public void TellRead(StoreError error)
     {
         if (error is not (StoreError.Stopped or StoreError.MemberRebuilding) && failedReads.MaySay())
-            Log.ReadIndexTimedOut(logger, GoDuration.Format(options.RequestTimeout));
+            ReplicationLog.ReadIndexTimedOut(logger, GoDuration.Format(options.RequestTimeout));
     }
 
     /// <param name="skipped">So much later than three intervals.</param>
@@ -37,8 +37,8 @@ sealed class SlowLeaderLogger(TimeProvider time, LoopOptions options, ILogger lo
     {
         if (!heartbeats.MaySay())
             return;
-        var interval = options.TickInterval;
-        Log.HeartbeatLate(
+        var interval = options.HeartbeatInterval;
+        ReplicationLog.HeartbeatLate(
             logger,
             GoDuration.Format(interval),
             GoDuration.Format(2 * interval),

@@ -56,7 +56,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
             if ((e is StorageException ? e.Message : channel.AbortReason) is not { } reason)
                 throw;
             // The sender sees the connection close and tries again.
-            Log.SnapshotNotReceived(logger, from.ToString(), reason);
+            SnapshotLog.SnapshotNotReceived(logger, from.ToString(), reason);
             if (e is StorageException { ExitCode: ExitCode.DiskFull })
                 await Task.Delay(DiskFullPause, time, cancellationToken);
         }
@@ -79,7 +79,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
                 // A complete snapshot is valid in every term.
                 await arrived.CancelAsync();
                 Check(received, new(from, self, term, received.Metadata));
-                Log.SnapshotReceived(logger, from.ToString(), received.Metadata.Index.Value);
+                SnapshotLog.SnapshotReceived(logger, from.ToString(), received.Metadata.Index.Value);
                 StoreMetrics.SnapshotsReceived.Add(1, new KeyValuePair<string, object?>("From", from.ToString()));
                 await OfferAsync(received, from, term);
             }

@@ -65,7 +65,7 @@ sealed class SnapshotOutbox(
                         or ObjectDisposedException
             )
         {
-            Log.SnapshotNotSent(logger, to.ToString(), IndexFor(to).Value, e.Message);
+            SnapshotLog.SnapshotNotSent(logger, to.ToString(), IndexFor(to).Value, e.Message);
         }
         finally
         {
@@ -103,7 +103,7 @@ sealed class SnapshotOutbox(
     {
         var started = Stopwatch.GetTimestamp();
         var leadership = loop.Leadership;
-        Log.SnapshotSending(logger, to.ToString(), loop.View.Applied.Value);
+        SnapshotLog.SnapshotSending(logger, to.ToString(), loop.View.Applied.Value);
         await using var connection = await network.DialAsync(to, PeerChannel.Snapshot, cancellationToken);
         var input = PipeReader.Create(connection, new(leaveOpen: true));
         await using var channel = new SnapshotChannel(
@@ -122,7 +122,7 @@ sealed class SnapshotOutbox(
             if (!await taken)
                 throw new IOException(channel.AbortReason ?? "the member is stopping");
             var took = (long)Stopwatch.GetElapsedTime(started).TotalMilliseconds;
-            Log.SnapshotSent(logger, to.ToString(), IndexFor(to).Value, sender.SentBytes, rounds, took);
+            SnapshotLog.SnapshotSent(logger, to.ToString(), IndexFor(to).Value, sender.SentBytes, rounds, took);
         }
         catch (OperationCanceledException e) when (channel.AbortReason is { } reason)
         {

@@ -9,7 +9,7 @@ namespace Store.Server;
 /// <summary>Answers to what goes through the log: what came of it, under a header that says who answers.</summary>
 static class Proposals
 {
-    extension(ReplicaLoop loop)
+    extension(INode loop)
     {
         /// <summary>Proposes in the caller's name. Not cancelled with the call: what is proposed may be applied anyway,
         /// and the wait is bounded by the request timeout.</summary>
@@ -22,6 +22,7 @@ static class Proposals
             where TResponse : class, IMessage
         {
             call.Sign(command);
+            call.Request?.Enter(RequestSteps.Leader);
             return loop.AnswerAsync(loop.ProposeAsync(command, call.Request), identity, headerOf);
         }
 

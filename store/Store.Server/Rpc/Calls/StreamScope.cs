@@ -40,7 +40,7 @@ sealed class StreamScope : IDisposable
     /// snapshots, and none comes from a member whose state is wrong.</summary>
     public static StreamScope Open(
         ServerCallContext context,
-        ReplicaLoop loop,
+        INode loop,
         AccessControl access,
         LeaderLossMonitor leaderLoss,
         IHostApplicationLifetime lifetime,

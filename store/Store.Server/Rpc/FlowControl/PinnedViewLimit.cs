@@ -18,7 +18,7 @@ sealed class PinnedViewLimit(long bytesMax)
     readonly List<Read> reads = [];
 
     /// <summary>Pins the newest view for the request. The caller disposes of it before the request ends.</summary>
-    public PinnedView Pin(ReplicaLoop loop, HttpContext http)
+    public PinnedView Pin(INode loop, HttpContext http)
     {
         PinnedView? view = null;
         http.Response.RegisterForDispose(Add(PinNewest, http.Abort));

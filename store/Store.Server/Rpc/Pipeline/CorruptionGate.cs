@@ -17,6 +17,6 @@ static class CorruptionGate
         "/grpc.health.v1.Health/Watch"
     );
 
-    public static StoreError Check(ReplicaLoop loop, string path) =>
+    public static StoreError Check(INode loop, string path) =>
         loop.IsRebuilding && !Diagnostics.Contains(path) ? StoreError.MemberRebuilding : StoreError.None;
 }

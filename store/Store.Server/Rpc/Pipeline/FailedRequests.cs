@@ -10,7 +10,7 @@ static class FailedRequests
 
     /// <summary>The status for a handler that has thrown. Corruption is an expected outcome, which the engine has
     /// logged once. Anything else is a bug, and is logged with its stack trace.</summary>
-    public static Status StatusOf(Exception exception, string method, ReplicaLoop loop, ILogger logger)
+    public static Status StatusOf(Exception exception, string method, INode loop, ILogger logger)
     {
         if (exception is EngineException { IsCorruption: true })
             return StatusMapping.ToStatus(loop.CorruptReadError);

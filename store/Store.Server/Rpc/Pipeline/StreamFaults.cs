@@ -10,7 +10,7 @@ namespace Store.Server;
 /// is the client's mistake, answered and not logged (<see cref="StreamRequests"/>). Anything else is ours, and logged
 /// as a whole.
 /// </summary>
-sealed class StreamFaults(ReplicaLoop loop, ILoggerFactory logging) : Interceptor
+sealed class StreamFaults(INode loop, ILoggerFactory logging) : Interceptor
 {
     readonly ILogger logger = logging.CreateLogger("Store.Requests");
 

@@ -24,7 +24,7 @@ namespace Store.Server;
 sealed class UnaryEndpoint(
     IEnumerable<UnaryMethod> methods,
     int messageBytesMax,
-    ReplicaLoop loop,
+    INode loop,
     FlowController flow,
     RunningRequests running,
     SlowRequestLog slow,
@@ -128,10 +128,10 @@ sealed class UnaryEndpoint(
 
         connected?.Use.End();
         var took = method.Metrics.End(start, code, onlyRead: request.Write is null);
-        request.Leaderless = loop.Steps.Leaderless;
+        request.Leaderless = loop.Timings.Leaderless;
         if (took > slow.Least && !method.WaitsForOthers)
         {
-            request.Standstill = loop.Standstill.Last;
+            request.Standstill = loop.LastPause;
             slow.Tell(request, took, code);
         }
 

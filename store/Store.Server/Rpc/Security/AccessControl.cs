@@ -11,13 +11,13 @@ namespace Store.Server;
 /// </summary>
 public sealed class AccessControl
 {
-    readonly ReplicaLoop loop;
+    readonly INode loop;
     readonly ITokens tokens;
     readonly bool certificatesCount;
     readonly bool isAudited;
 
     /// <param name="certificatesCount">Clients without a token are who their verified certificate says.</param>
-    internal AccessControl(ReplicaLoop loop, ITokens tokens, bool certificatesCount, bool isAudited = false)
+    internal AccessControl(INode loop, ITokens tokens, bool certificatesCount, bool isAudited = false)
     {
         (this.loop, this.tokens, this.certificatesCount, this.isAudited) = (loop, tokens, certificatesCount, isAudited);
         Streams = StreamAuthorizations.Of(loop);
@@ -154,10 +154,10 @@ public sealed class AccessControl
             return new(error, who) { Checked = auth };
         }
         // Attachments are the loop's own.
-        return await loop.AskAsync(replica =>
+        return await loop.ReadLeasesAsync(leases =>
         {
-            var now = replica.State.View.Auth;
-            return new Bearer(Authorization.Check(now, who, required, replica.State.FindLease), who) { Checked = now };
+            var now = leases.View.Auth;
+            return new Bearer(Authorization.Check(now, who, required, leases.Find), who) { Checked = now };
         });
     }
 

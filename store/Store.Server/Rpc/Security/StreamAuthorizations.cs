@@ -13,7 +13,7 @@ sealed class StreamAuthorizations(Func<AuthView> current) : IThreadPoolWorkItem
 
     public AuthView Current => current();
 
-    public static StreamAuthorizations Of(ReplicaLoop loop)
+    public static StreamAuthorizations Of(INode loop)
     {
         var calls = new StreamAuthorizations(() => loop.View.Auth);
         loop.Published += view => calls.Publish(view.Auth);

@@ -11,7 +11,7 @@ namespace Store.Server;
 /// cref="System.Diagnostics.Stopwatch"/>; zero is "not yet". Used again for other calls once it has ended.
 /// </summary>
 /// <param name="home">Null for one that is not listed.</param>
-sealed class RunningRequest(RunningRequests.Group? home, int place)
+sealed class RunningRequest(RunningRequests.Group? home, int place) : IProposalTimings
 {
     /// <summary>As much of the message as tells its key.</summary>
     const int BeginningBytes = 96;
