@@ -25,34 +25,43 @@ static async Task<int> RunAsync(string[] args)
     using var usr2 = Ignore(12);
 
     args = EtcdPrograms.ArgumentsOf("etcd", args) ?? args;
-    if (EtcdPrograms.ArgumentsOf(EtcdctlCommand.Name, args) is { } forEtcdctl)
-        return await EtcdctlCommand.RunAsync(forEtcdctl, Console.Out, Console.Error);
-    if (EtcdPrograms.ArgumentsOf(EtcdutlCommand.Name, args) is { } forEtcdutl)
-        return EtcdutlCommand.Run(forEtcdutl, Console.Out, Console.Error);
-    if (args is ["snapshot", .. var rest])
-        return SnapshotCommand.Run(rest, Console.Out, Console.Error);
-    if (args is ["agent", .. var ofAgent])
-        return await AgentCommand.RunAsync(ofAgent);
-    if (args is ["debug", .. var ofDebug])
-        return await DebugCommand.RunAsync(ofDebug);
-    if (args is ["inspect", .. var ofInspect])
-        return InspectCommand.Run(ofInspect, Console.Out, Console.Error);
-    if (args is ["history" or "diff" or "show" or "restore" or "revert", ..])
-        return await HistoryCommand.RunAsync(args, Console.In, Console.Out, Console.Error);
-    if (args is ["recover", .. var ofRecover])
-        return RecoverCommand.Run(ofRecover, Console.In, Console.Out, Console.Error);
-    if (args is ["salvage", .. var ofSalvage])
-        return SalvageCommand.Run(ofSalvage, Console.Out, Console.Error);
-    if (args is ["migrate", .. var ofMigrate])
-        return await MigrateCommand.RunAsync(ofMigrate);
+    if (EtcdPrograms.ArgumentsOf("etcdctl", args) is { } forEtcdctl)
+        return await EtcdctlCommand.RunAsync(forEtcdctl);
+    if (EtcdPrograms.ArgumentsOf("etcdutl", args) is { } forEtcdutl)
+        return await EtcdutlCommand.RunAsync(forEtcdutl);
+    return args switch
+    {
+        [] or [['-', ..], ..] => await RunMemberAsync(args),
+        ["help"] => await RunMemberAsync(["--help"]),
+        ["history" or "diff" or "show" or "restore" or "revert", ..] => await HistoryCommand.RunAsync(
+            args,
+            Console.In,
+            Console.Out,
+            Console.Error
+        ),
+        _ => await RunCommandAsync(args),
+    };
+}
 
+static Task<int> RunCommandAsync(string[] args)
+{
+    var root = CommandTree.Create();
+    return root.Subcommands.Any(command => command.Name == args[0])
+        ? CommandRunner.RunAsync(CommandRunner.Parse(root, args))
+        : StoreProcess.ExitAsync(new(ExitCode.InvalidConfiguration, CommandTree.Unknown(root, args[0])));
+}
+
+static async Task<int> RunMemberAsync(string[] args)
+{
     switch (CommandLine.Parse(args, Environment.GetEnvironmentVariable))
     {
         case CommandLine.Serve serve:
-            // Who types the bare name wants to see what there is, and gets a member, as from etcd.
             if (args is [] && !Console.IsErrorRedirected)
-                Console.Error.WriteLine(TypedAlone.Answer(serve.Options.DataDirectory));
+                Console.Error.WriteLine(NoArgumentsHint(serve.Options.DataDirectory));
             return await StoreProcess.RunAsync(serve.Options);
+        case CommandLine.Help help:
+            Console.WriteLine($"{CommandTree.Usage(CommandTree.Create())}\n{help.Flags}");
+            return 0;
         case CommandLine.Print print:
             Console.WriteLine(print.Text);
             return 0;
@@ -61,6 +70,16 @@ static async Task<int> RunAsync(string[] args)
         default:
             throw new System.Diagnostics.UnreachableException();
     }
+}
+
+// A user who types only `store` probably expects a list of commands. As with etcd, a member starts instead.
+static string NoArgumentsHint(string dataDirectory)
+{
+    var path = Path.IsPathRooted(dataDirectory) ? dataDirectory : "./" + dataDirectory;
+    var member = Directory.Exists(Path.Combine(dataDirectory, "member"))
+        ? $"The member in {path} starts."
+        : $"A new, empty member starts in {path}.";
+    return $"{member} Ctrl-C stops it. `store --help` lists the commands.";
 }
 
 static PosixSignalRegistration Ignore(int signal) =>

@@ -13,7 +13,7 @@ public sealed partial class PageFlagTests
     [InlineData("snapshot restore")]
     public void Flags_that_pages_give_a_command_are_there(string command)
     {
-        var help = Shell.Run(Binaries.Store, command.Split(' ')[0], "--help").Succeeded().Output;
+        var help = Shell.Run(Binaries.Store, [.. command.Split(' '), "--help"]).Succeeded().Output;
         var given = Directory
             .GetFiles(Path.Combine(Binaries.RepositoryRoot, "store/docs"), "*.md")
             .Where(page => Path.GetFileName(page) != "reference.md")

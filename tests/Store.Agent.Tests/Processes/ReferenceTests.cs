@@ -10,35 +10,13 @@ public sealed partial class ReferenceTests
 {
     const string Command = "UPDATE_GOLDEN=1 dotnet run --project tests/Store.Agent.Tests -- -class '*ReferenceTests'";
 
-    static readonly string[] Commands =
-    [
-        "agent",
-        "snapshot",
-        "history",
-        "diff",
-        "show",
-        "restore",
-        "revert",
-        "debug",
-        "inspect",
-        "recover",
-        "salvage",
-        "migrate",
-    ];
-
     [Fact]
     public async Task The_reference_of_the_store_is_what_the_programs_say()
     {
         var page = new ReferencePage("Reference of the store", Command);
         page.Heading("## Flags of the store");
         page.Help(Shell.Run(Binaries.Store, "--help").Succeeded().Output);
-        foreach (var command in Commands)
-        {
-            page.Heading($"## store {command}");
-            var help = Shell.Run(Binaries.Store, command, "--help").Succeeded().Output;
-            page.Help(command is "diff" or "show" or "restore" or "revert" ? CommonHelp().Split(help)[0] : help);
-        }
-
+        AddSubcommands(page, []);
         page.Heading("## Metrics");
         page.Paragraph("A member has them at `/metrics` of its client URLs, and of `--listen-metrics-urls`.");
         foreach (var metric in MetricLines().Matches(await MetricsOfAMemberAsync()).Cast<Match>())
@@ -51,6 +29,24 @@ public sealed partial class ReferenceTests
             page.IsWrittenTo(Path.Combine(Binaries.RepositoryRoot, "store/docs/reference.md")),
             $"store/docs/reference.md is out of date: run {Command}"
         );
+    }
+
+    /// <summary>Walks the command tree by way of its completion.</summary>
+    static void AddSubcommands(ReferencePage page, string[] parent)
+    {
+        var names = Shell.Run(Binaries.Store, "__complete", "--", string.Join(' ', ["store", .. parent, ""]));
+        foreach (var name in names.Succeeded().Output.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        {
+            string[] path = [.. parent, name];
+            var help = HelpSections().Match(Shell.Run(Binaries.Store, [.. path, "--help"]).Succeeded().Output);
+            page.Heading($"{(parent is [] ? "##" : "###")} store {string.Join(' ', path)}");
+            page.Help(help.Groups["description"].Value.Replace("\n  ", "\n", StringComparison.Ordinal));
+            var details = help.Groups["details"].Value;
+            if (details.Contains("\nCommands:\n", StringComparison.Ordinal))
+                AddSubcommands(page, path);
+            else
+                page.Help(HelpOption().Replace(details, ""));
+        }
     }
 
     static async Task<string> MetricsOfAMemberAsync()
@@ -75,9 +71,12 @@ public sealed partial class ReferenceTests
         return metrics.DistinctBy(metric => metric.Name).OrderBy(metric => metric.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>The reference has it once, under "store history".</summary>
-    [GeneratedRegex("^(?=A MOMENT is|The others, )", RegexOptions.Multiline)]
-    private static partial Regex CommonHelp();
+    [GeneratedRegex(@"^Description:(?<description>.*?)\n(?<details>Usage:.*)", RegexOptions.Singleline)]
+    private static partial Regex HelpSections();
+
+    /// <summary>With its heading, if it is the only option.</summary>
+    [GeneratedRegex(@"Options:\n  -h, --help .*\n\n|  -h, --help .*\n")]
+    private static partial Regex HelpOption();
 
     [GeneratedRegex(@"^# HELP (\S+) (.*)\n# TYPE \S+ (\S+)$", RegexOptions.Multiline)]
     private static partial Regex MetricLines();

@@ -7,7 +7,7 @@ sealed class ConfigFiles : Parser
 {
     public override IEnumerable<string> Words =>
         [
-            .. CommandLine.MemberFlags.Select(flag => $"\n{flag}: "),
+            .. FlagTable.Settings.Select(flag => $"\n{flag.Name}: "),
             "&a ",
             "*a",
             "!!str ",
@@ -47,7 +47,7 @@ sealed class Flags : Parser
 {
     public override IEnumerable<string> Words =>
         [
-            .. CommandLine.MemberFlags.Select(flag => $"\0--{flag}="),
+            .. FlagTable.Settings.Select(flag => $"\0--{flag.Name}="),
             "9223372036854775807",
             "99999999h",
             "9999TiB",

@@ -55,15 +55,6 @@ public class FlagTests
     [InlineData("unknown flag --listen-clients-urls; did you mean --listen-client-urls?", "--listen-clients-urls=x")]
     [InlineData("unknown flag --zzzzzzzzzzzzzzzzzzzzzzzzzzz; see --help", "--zzzzzzzzzzzzzzzzzzzzzzzzzzz")]
     [InlineData("'serve' is not a valid flag; see --help", "serve")]
-    [InlineData("there is no command 'undo'; did you mean revert?", "undo", "92")]
-    [InlineData("there is no command 'log'; did you mean history?", "log")]
-    [InlineData("'get' is a command of etcdctl, which works here, too: etcdctl get", "get", "KEY")]
-    [InlineData("there is no command 'histroy'; did you mean history?", "histroy", "config/")]
-    [InlineData(
-        "'gateway' is a program of etcd's that stands before members; etcd's own works with the store's, too",
-        "gateway",
-        "start"
-    )]
     [InlineData("--name needs a value", "--name")]
     [InlineData("invalid value \"x\" for --heartbeat-interval: expected a whole number", "--heartbeat-interval", "x")]
     [InlineData("invalid value \"maybe\" for --pre-vote: expected true or false", "--pre-vote=maybe")]
@@ -478,7 +469,6 @@ public class FlagTests
     [Theory]
     [InlineData("--version")]
     [InlineData("-version")]
-    [InlineData("version")]
     public void The_version_starts_with_etcds_line(string argument)
     {
         var text = Assert.IsType<CommandLine.Print>(CommandLine.Parse([argument], _ => null)).Text;
@@ -493,7 +483,7 @@ public class FlagTests
     public void Help_names_the_flags(string argument) =>
         Assert.Contains(
             "--initial-cluster-token 'etcd-cluster'",
-            Assert.IsType<CommandLine.Print>(CommandLine.Parse([argument], _ => null)).Text,
+            Assert.IsType<CommandLine.Help>(CommandLine.Parse([argument], _ => null)).Flags,
             StringComparison.Ordinal
         );
 

@@ -14,7 +14,7 @@ public sealed class RecoverTests : IDisposable
     {
         await RefusedAsync("there is no such directory", $"--data-dir={folder}/missing");
         await RefusedAsync("no member has begun here", $"--data-dir={folder}");
-        await RefusedAsync("'/data' is no flag", "/data");
+        await RefusedAsync("unexpected argument '/data'", "/data");
         await RefusedAsync("several data directories are only compared", "--data-dir=a", "--data-dir=b", "--yes");
         Assert.Empty(Directory.EnumerateFileSystemEntries(folder));
 

@@ -112,7 +112,7 @@ static class ConfigFile
         var known = Sections.Select(section => section.Name).Concat(FlagTable.All.Select(flag => flag.Name));
         return WordsOfSecurity.Any(word =>
             name.Contains(word, StringComparison.Ordinal)
-            || FlagTable.Nearest(name, known, editsMax: 2)?.Contains(word, StringComparison.Ordinal) == true
+            || Spelling.Nearest(name, known, editsMax: 2)?.Contains(word, StringComparison.Ordinal) == true
         );
     }
 

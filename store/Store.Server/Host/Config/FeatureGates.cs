@@ -57,7 +57,7 @@ static class FeatureGates
     }
 
     static string Hint(string name) =>
-        FlagTable.Nearest(name, Known.Select(known => known.Name), name.Length / 2) is { } nearest
+        Spelling.Nearest(name, Known.Select(known => known.Name), name.Length / 2) is { } nearest
             ? $"; did you mean {nearest}?"
             : "";
 

@@ -295,6 +295,12 @@ static class FlagTable
         StringComparer.Ordinal
     );
 
+    /// <summary>The flags that configure a member, and that the environment can set.</summary>
+    public static IEnumerable<Flag> Settings => All.Where(flag => flag.Name is not ("version" or "help"));
+
+    /// <summary>The flags that the help lists.</summary>
+    public static IEnumerable<Flag> Documented => Effective.Where(flag => flag.NotYet is null);
+
     static IEnumerable<Flag> OldNames() =>
         Effective
             .Concat(IgnoredFlags.All)
@@ -303,34 +309,7 @@ static class FlagTable
 
     /// <summary>The known flag that takes the fewest edits from the one given; null when nothing is close.</summary>
     public static string? Nearest(string name) =>
-        Nearest(name, All.Select(flag => flag.Name), Math.Max(3, name.Length / 2));
-
-    public static string? Nearest(string name, IEnumerable<string> known, int editsMax)
-    {
-        var (nearest, edits) = known.Select(one => (one, Edits(name, one))).MinBy(pair => pair.Item2);
-        return edits <= editsMax ? nearest : null;
-    }
-
-    /// <summary>Levenshtein's distance.</summary>
-    static int Edits(string a, string b)
-    {
-        var row = new int[b.Length + 1];
-        for (var j = 0; j <= b.Length; j++)
-            row[j] = j;
-        for (var i = 1; i <= a.Length; i++)
-        {
-            var diagonal = row[0];
-            row[0] = i;
-            for (var j = 1; j <= b.Length; j++)
-            {
-                var substituted = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.Min(substituted, Math.Min(row[j], row[j - 1]) + 1);
-            }
-        }
-
-        return row[b.Length];
-    }
+        Spelling.Nearest(name, All.Select(flag => flag.Name), Math.Max(3, name.Length / 2));
 
     static Flag Text(string name, string value, string help, string? notYet = null) =>
         new(name, FlagKind.Text, value, help, notYet);

@@ -80,7 +80,7 @@ sealed class FlagValues
             given.ContainsKey("config-file")
             || prefixes.Any(prefix => environment(prefix + "CONFIG_FILE") is { Length: > 0 });
         HashSet<string> onCommandLine = [.. given.Keys];
-        foreach (var flag in FlagTable.All.Where(flag => flag.Name is not ("version" or "help")))
+        foreach (var flag in FlagTable.Settings)
         {
             foreach (var prefix in prefixes)
             {

@@ -7,9 +7,9 @@ namespace Store.Server;
 static class ProcessExit
 {
     /// <summary>Prints one line to standard error. Gives up after <see cref="QueuedOutput.FlushTimeout"/>.</summary>
-    public static void Print(string message)
+    public static void Print(string message, string program = "store")
     {
-        var line = Encoding.UTF8.GetBytes($"store: {message}\n");
+        var line = Encoding.UTF8.GetBytes($"{program}: {message}\n");
         var writer = new Thread(() => StandardStream.Error.TryWrite(line)) { IsBackground = true };
         writer.Start();
         writer.Join(QueuedOutput.FlushTimeout);

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime;
-using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Store.Protocol;
 using Store.State;
@@ -66,7 +65,7 @@ public static class StoreProcess
     {
         using var logging = LoggerFactory.Create(builder => builder.SetMinimumLevel(LogLevel.Trace).AddProvider(lines));
         var logger = logging.CreateLogger("Store");
-        using var signals = new StopSignals(logger);
+        using var signals = new StopSignals(signal => Log.Stopping(logger, signal));
         try
         {
             return await RunAsync(options, lines, logging, logger, signals.Stopping);
@@ -313,33 +312,4 @@ public static class StoreProcess
             .Where(name => name.StartsWith("ETCD_", StringComparison.Ordinal))
             .Except(FlagTable.All.Select(flag => "ETCD_" + flag.EnvironmentName), StringComparer.Ordinal)
             .Order(StringComparer.Ordinal);
-
-    /// <summary>SIGTERM and SIGINT ask to stop; a second one does not kill: what runs then is bounded in
-    /// time.</summary>
-    sealed class StopSignals : IDisposable
-    {
-        readonly CancellationTokenSource stopping = new();
-        readonly PosixSignalRegistration[] registrations;
-
-        public StopSignals(ILogger logger) =>
-            registrations = [
-                .. new[] { PosixSignal.SIGTERM, PosixSignal.SIGINT }.Select(signal =>
-                    PosixSignalRegistration.Create(signal, context =>
-                    {
-                        context.Cancel = true;
-                        Log.Stopping(logger, signal == PosixSignal.SIGTERM ? "terminated" : "interrupt");
-                        stopping.Cancel();
-                    })
-                ),
-            ];
-
-        public CancellationToken Stopping => stopping.Token;
-
-        public void Dispose()
-        {
-            foreach (var registration in registrations)
-                registration.Dispose();
-            stopping.Dispose();
-        }
-    }
 }

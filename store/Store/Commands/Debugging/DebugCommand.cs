@@ -1,80 +1,58 @@
+using System.CommandLine;
 using System.Net.Sockets;
 using Store.Protocol;
 using Store.Server;
 
 namespace Store;
 
-/// <summary>`store debug`: what a running member is doing, asked over the socket in its data directory.</summary>
+/// <summary>`store debug`: queries a running member over the Unix socket in its data directory.</summary>
 static class DebugCommand
 {
-    const string Name = "store debug";
+    const string Description = """
+        Show what a running member is doing.
 
-    const string Help = """
-        Usage:
-          store debug requests          Requests that are running now, and what each waits for.
-          store debug threads           Threads, and what each waits for.
-          store debug vars              Memory and consensus, as JSON.
-
-        The member must run on this machine, and the user must be the member's.
-
-        Flags:
-          --data-dir DIR                The member's; ETCD_DATA_DIR, STORE_DATA_DIR or 'default.etcd' if not given.
+        Run it on the member's machine, as the member's user or as root.
         """;
 
-    static readonly string[] Flags = ["data-dir"];
+    /// <summary>Generous, because an overloaded member is both the slowest and the most interesting.</summary>
+    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>A busy member has most to tell, and takes longest.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-
-    public static async Task<int> RunAsync(IReadOnlyList<string> arguments)
-    {
-        try
+    public static Command Create() =>
+        new("debug", Description)
         {
-            var given = CommandArguments.Parse(Name, arguments, [.. Flags, "help"]);
-            if (given.WantsHelp || !given.HasFile)
-            {
-                Console.WriteLine(Help);
-                return given.WantsHelp ? 0 : 1;
-            }
-            await RunAsync(given, DataDirectories.Of(given));
-            return 0;
-        }
-        catch (ConfigurationException exception)
-        {
-            await Console.Error.WriteLineAsync($"{Name}: {exception.Message}");
-            return 1;
-        }
-    }
-
-    static async Task RunAsync(CommandArguments given, string dataDirectory)
-    {
-        var path = given.File switch
-        {
-            "requests" => "/debug/requests",
-            "threads" => "/debug/pprof/threads",
-            "vars" => "/debug/vars",
-            var other => throw new ConfigurationException($"there is no '{other}'; see {Name} --help"),
+            DataDirectoryOptions.DataDir,
+            Page("requests", "List the requests in flight, and what each waits for.", "/debug/requests"),
+            Page("threads", "List the threads, and what each waits for.", "/debug/pprof/threads"),
+            Page("vars", "Print memory and Raft statistics as JSON.", "/debug/vars"),
         };
-        var answer = await AskAsync(dataDirectory, path, Patience);
-        await using var output = Console.OpenStandardOutput();
-        await output.WriteAsync(answer);
+
+    static Command Page(string name, string description, string path)
+    {
+        var command = new Command(name, description);
+        command.SetAction(async parsed =>
+        {
+            var page = await GetAsync(DataDirectoryOptions.DataDirectory(parsed), path);
+            await using var output = Console.OpenStandardOutput();
+            await output.WriteAsync(page);
+        });
+        return command;
     }
 
-    static async Task<byte[]> AskAsync(string dataDirectory, string path, TimeSpan patience)
+    static async Task<byte[]> GetAsync(string dataDirectory, string path)
     {
-        using var late = new CancellationTokenSource(patience);
+        using var deadline = new CancellationTokenSource(Timeout);
         try
         {
             if (DebugSocket.StoppedMember(dataDirectory) is { } process)
                 throw new ConfigurationException(
                     $"the member does not answer: it is stopped (ps shows state T); kill -CONT {process} lets it go on"
                 );
-            return await DebugSocket.AskAsync(dataDirectory, path, late.Token);
+            return await DebugSocket.AskAsync(dataDirectory, path, deadline.Token);
         }
         catch (OperationCanceledException)
         {
             throw new ConfigurationException(
-                $"the member has not answered for {GoDuration.Format(patience)}: it hangs, or has no processor time"
+                $"the member has not answered for {GoDuration.Format(Timeout)}: it hangs, or has no processor time"
             );
         }
         catch (HttpRequestException exception)

@@ -1,26 +1,25 @@
+using System.CommandLine;
+
 namespace Store;
 
-/// <summary>`etcdutl snapshot` and `etcdutl version`. Since etcd 3.6 no other program of etcd's restores
-/// snapshots.</summary>
+/// <summary>`etcdutl snapshot` and `etcdutl version`. Since etcd 3.6, only etcdutl restores snapshots.</summary>
 static class EtcdutlCommand
 {
-    public const string Name = "etcdutl";
-
-    const string Rest =
+    const string Unsupported =
         "there is only `etcdutl snapshot` and `etcdutl version` here: the other commands are for etcd's own files, and "
         + "`store inspect` tells what a data directory of this store holds";
 
-    public static int Run(string[] arguments, TextWriter output, TextWriter error)
+    public static Task<int> RunAsync(string[] arguments)
     {
-        // Flags may stand before the command, too.
-        if (Array.IndexOf(arguments, "snapshot") is >= 0 and var at)
-            return SnapshotCommand.Run([.. arguments[(at + 1)..], .. arguments[..at]], output, error);
-        if (arguments is ["version", ..])
+        var root = new Command("etcdutl")
         {
-            output.WriteLine(EtcdPrograms.VersionOf(Name));
-            return 0;
-        }
-        error.WriteLine($"{Name}: {Rest}");
-        return 1;
+            SnapshotCommand.Create(),
+            EtcdPrograms.VersionCommand("etcdutl"),
+            CommandOptions.WriteOut,
+        };
+        var parsed = CommandRunner.Parse(root, arguments);
+        return parsed.CommandResult.Command == root
+            ? EtcdPrograms.RejectAsync(root, Unsupported)
+            : CommandRunner.RunAsync(parsed);
     }
 }

@@ -1,231 +1,156 @@
+using System.CommandLine;
 using System.Runtime.InteropServices;
 using Store.Agent;
 using Store.Protocol;
 using Store.Server;
-using Store.State;
-using Store.Storage;
+using static Store.CommandOptions;
 
 namespace Store;
 
-/// <summary>`store migrate`: from its flags to its end; what it does stands at <see cref="Migration"/>.</summary>
+/// <summary>`store migrate`: the options and signals of a <see cref="Migration"/>.</summary>
 static class MigrateCommand
 {
-    const string Name = "store migrate";
     const PosixSignal UserSignal = (PosixSignal)10;
 
-    const string Help = """
-        Usage:
-          store migrate --from URL --data-dir DIR [flags]
-                                                  Copy a running etcd, follow it, and switch over when told to.
+    const string Description = """
+        Copy a running etcd, follow it, and switch over.
 
-        It makes the data directory of the first member of a new cluster, with every key, revision, lease
-        and user of etcd. etcd serves its clients meanwhile. Enter, or the signal USR1, switches over: etcd
-        takes no more writes, the rest is copied and compared. Then stop etcd, and start the store in its
-        place. `etcdctl alarm disarm` lets etcd go on instead.
-
-        Where from:
-          --from URL[,URL...]                     Client URLs of etcd, 3.4 or later.
-                                                  While one does not answer, the next is asked.
-          --cacert FILE, --cert FILE, --key FILE  As etcdctl's.
-          --user root, --password-file FILE       When authentication is on.
-          --credentials-dir DIR                   Instead of these: what is there of ca.crt, tls.crt, tls.key and
-                                                  etcd-root-password.
-          --switch                                Switch over as soon as it has caught up.
-
-        Without anybody at a terminal, as in a pod:
-          --switch-file FILE                      Switch over when it says "true".
-                                                  Whatever is wrong before is tried again.
-          --listen-status-urls 'http://127.0.0.1:2385'
-                                                  /status (JSON) says how far the copy is.
-
-        The member, as it will be started:
-          --data-dir DIR                          Must not be there, or be empty.
-          --wal-dir DIR                           A folder of its own for the log, as etcd had it.
-                                                  etcd's files may stay there.
-          --name 'default'
-          --initial-advertise-peer-urls 'http://localhost:2380'
-          --initial-cluster-token 'etcd-cluster'
+        It creates the data directory of the first member of a new cluster, with all keys, revisions, leases and users.
+        The directory must be empty or not exist. Meanwhile etcd keeps serving its clients.
+        Enter, or the signal USR1, switches over: etcd rejects writes, and the rest is copied and compared.
+        Then stop etcd, and start the store in its place. To resume etcd instead, run `etcdctl alarm disarm`.
         """;
 
-    static readonly string[] OfMember =
-    [
+    static readonly Option<string> From = Value(
+            "--from",
+            "URL[,URL...]",
+            "Required: client URLs of etcd 3.4 or later. If one does not respond, the next is used."
+        ),
+        CredentialsDir = Value(
+            "--credentials-dir",
+            "DIR",
+            "Instead of the options above: contains any of ca.crt, tls.crt, tls.key and etcd-root-password."
+        ),
+        SwitchFile = Value(
+            "--switch-file",
+            "FILE",
+            "Run unattended, as in a pod: retry after every failure, and switch over when FILE contains true."
+        ),
+        StatusUrl = Value(
+            "--listen-status-urls",
+            "URL",
+            "With --switch-file: serves the progress as JSON at /status.",
+            "http://127.0.0.1:2385"
+        );
+
+    static readonly Option<bool> SwitchAtOnce = Switch("--switch", "Switch over as soon as the copy has caught up.");
+
+    static readonly MemberFlagOptions Member = MemberFlagOptions.Only(
         "data-dir",
         "wal-dir",
         "name",
         "initial-advertise-peer-urls",
-        "initial-cluster-token",
-    ];
-    static readonly string[] Flags =
-    [
-        .. OfMember,
-        "from",
-        "cacert",
-        "cert",
-        "key",
-        "user",
-        "password-file",
-        "credentials-dir",
-        "switch",
-        "switch-file",
-        "listen-status-urls",
-        "help",
-    ];
+        "initial-cluster-token"
+    );
 
-    public static async Task<int> RunAsync(string[] arguments)
+    public static Command Create()
+    {
+        var command = new Command("migrate", Description)
+            .With([From, .. CredentialOptions.All, CredentialsDir])
+            .With([SwitchAtOnce, SwitchFile, StatusUrl, .. Member.All]);
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    static async Task<int> RunAsync(ParseResult parsed)
     {
         try
         {
-            var given = CommandArguments.Parse(Name, arguments, Flags, "switch");
-            if (given.WantsHelp)
-                Console.WriteLine(Help);
-            else
-                await RunAsync(given);
+            await MigrateAsync(parsed);
             return 0;
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is OperationCanceledException || MigrationException.IsExpected(e))
         {
-            await Console.Error.WriteLineAsync($"{Name}: given up");
-            return 1;
-        }
-        catch (Exception e) when (e is ConfigurationException || IsExpected(e))
-        {
-            await Console.Error.WriteLineAsync($"{Name}: {e.Message}");
-            return 1;
+            return CommandRunner.Fail(parsed, e is OperationCanceledException ? "given up" : e.Message);
         }
     }
 
-    /// <summary>Its message says what to do.</summary>
-    public static bool IsExpected(Exception e) =>
-        e
-            is MigrationException
-                or BackendFormatException
-                or BackupException
-                or StorageException
-                or BootException
-                or IOException
-                or UnauthorizedAccessException;
-
-    static async Task RunAsync(CommandArguments given)
+    static async Task MigrateAsync(ParseResult parsed)
     {
-        var (urls, member) = (UrlsOf(given), MemberOf(given));
-        using var stopping = new CancellationTokenSource();
-        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
-        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+        Validate(parsed);
+        var urls = parsed.GetValue(From)!.Split(',').Select(url => ParseUrl(From, url)).ToList();
+        var member = Member.Read(parsed);
+        using var signals = new StopSignals();
+        var requested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var switching = PosixSignalRegistration.Create(UserSignal, signal =>
         {
             signal.Cancel = true;
-            told.TrySetResult();
+            requested.TrySetResult();
         });
-        if (given.TextOrNull("switch-file") is { } file)
+        if (parsed.GetValue(SwitchFile) is { } file)
         {
-            await new UnattendedMigration(Open, member, file, OwnPod(), Tell).RunAsync(
-                StatusUrlOf(given),
-                stopping.Token
+            await new UnattendedMigration(Open, member, file, OwnPod(), Report).RunAsync(
+                parsed.Url(StatusUrl)!,
+                signals.Stopping
             );
             return;
         }
-        if (given.Has("switch"))
-            told.SetResult();
+        if (parsed.GetValue(SwitchAtOnce))
+            requested.SetResult();
         else
             _ = Task.Run(() =>
             {
                 // Its end is not an answer: the command may run without a terminal.
                 if (Console.In.ReadLine() is not null)
-                    told.TrySetResult();
+                    requested.TrySetResult();
             });
-        using var etcd = Open(Tell);
-        var switchOver = new SwitchOver(_ => told.Task, "Enter switches over, Ctrl-C gives up");
-        await new Migration(etcd, member, switchOver, Tell).RunAsync(stopping.Token);
-        var log = member.WalDirectory is { } folder ? $"--wal-dir {folder} " : "";
+        using var etcd = Open(Report);
+        var switchOver = new SwitchOver(_ => requested.Task, "Enter switches over, Ctrl-C gives up");
+        await new Migration(etcd, member, switchOver, Report).RunAsync(signals.Stopping);
+        var log = member.WalDirectory is { } directory ? $"--wal-dir {directory} " : "";
         Console.WriteLine(
             $"Stop etcd, and start the store in its place: store --data-dir {member.DataDirectory} {log}--name"
                 + $" {member.Name} ..."
         );
 
-        EtcdSource Open(Action<string> tell) =>
-            new([.. urls.Select(url => new MemberClient(SourceOf(given, url)))], tell);
-
-        void Stop(PosixSignalContext signal)
-        {
-            signal.Cancel = true;
-            stopping.Cancel();
-        }
+        EtcdSource Open(Action<string> report) =>
+            new([.. urls.Select(url => new MemberClient(SourceOf(parsed, url)))], report);
     }
 
-    static void Tell(string news) => Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {news}");
+    static void Report(string progress) => Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {progress}");
 
-    static IReadOnlyList<Uri> UrlsOf(CommandArguments given)
+    static void Validate(ParseResult parsed)
     {
-        if (given.HasFile)
-            throw new ConfigurationException($"'{given.File}' is no flag; etcd's URL stands behind --from");
-        if (given.Has("cert") != given.Has("key"))
-            throw new ConfigurationException("--cert and --key go together");
-        if (given.Has("user") != given.Has("password-file"))
-            throw new ConfigurationException("--user and --password-file go together");
-        if (given.Has("listen-status-urls") && !given.Has("switch-file"))
+        if (!parsed.Has(From))
+            throw new ConfigurationException("--from must be a client URL of etcd, such as https://127.0.0.1:2379");
+        if (parsed.GetValue<string>("--data-dir") is null)
+            throw new ConfigurationException("--data-dir is required: the new data directory to create");
+        if (parsed.Has(StatusUrl) && !parsed.Has(SwitchFile))
             throw new ConfigurationException("--listen-status-urls goes with --switch-file");
-        return
-        [
-            .. (given.TextOrNull("from") ?? "")
-                .Split(',')
-                .Select(text =>
-                    Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
-                        ? url
-                        : throw new ConfigurationException(
-                            "--from must be a client URL of etcd, such as https://127.0.0.1:2379"
-                        )
-                ),
-        ];
+        if (parsed.Url(StatusUrl) is not { Scheme: "http" })
+            throw new ConfigurationException("--listen-status-urls must be an address such as http://127.0.0.1:2385");
     }
 
-    static MemberOptions SourceOf(CommandArguments given, Uri url)
+    static MemberOptions SourceOf(ParseResult parsed, Uri url)
     {
-        if (given.TextOrNull("credentials-dir") is not { } folder)
-            return new(
-                url,
-                given.TextOrNull("cacert"),
-                given.TextOrNull("cert"),
-                given.TextOrNull("key"),
-                given.TextOrNull("user"),
-                given.TextOrNull("password-file")
-            );
-        string? There(string name) => Path.Combine(folder, name) is var file && File.Exists(file) ? file : null;
-        var (cert, key, password) = (There("tls.crt"), There("tls.key"), There("etcd-root-password"));
+        if (parsed.GetValue(CredentialsDir) is not { } directory)
+            return CredentialOptions.Read(parsed, url);
+        string? Existing(string name) => Path.Combine(directory, name) is var file && File.Exists(file) ? file : null;
+        var (cert, key, password) = (Existing("tls.crt"), Existing("tls.key"), Existing("etcd-root-password"));
         if (cert is null != key is null)
             throw new MigrationException(
-                $"{folder} has only one of tls.crt and tls.key; they go together",
+                $"{directory} has only one of tls.crt and tls.key; they go together",
                 MigrationFailure.CredentialsInvalid
             );
-        return new(url, There("ca.crt"), cert, key, password is null ? null : "root", password);
+        return new(url, Existing("ca.crt"), cert, key, password is null ? null : "root", password);
     }
 
-    static Uri StatusUrlOf(CommandArguments given) =>
-        Uri.TryCreate(given.TextOrNull("listen-status-urls") ?? "http://127.0.0.1:2385", UriKind.Absolute, out var url)
-        && url.Scheme is "http"
-            ? url
-            : throw new ConfigurationException("--listen-status-urls must be an address such as http://127.0.0.1:2385");
-
-    /// <summary>Null where nobody has said that this is a pod.</summary>
+    /// <summary>Returns null outside a pod.</summary>
     static PodIdentity? OwnPod()
     {
         static string? Of(string name) => Environment.GetEnvironmentVariable(name);
         return (Of("POD_NAMESPACE"), Of("POD_NAME"), Of("POD_UID")) is ({ } space, { } name, { Length: > 0 } uid)
             ? new(space, name, uid)
             : null;
-    }
-
-    /// <summary>The start of a member knows these flags, and how they must fit together.</summary>
-    static ServerOptions MemberOf(CommandArguments given)
-    {
-        if (!given.Has("data-dir"))
-            throw new ConfigurationException("--data-dir is missing: say where the store's data shall be");
-        var flags = OfMember.Where(given.Has).Select(name => $"--{name}={given.Text(name)}").ToList();
-        return CommandLine.Parse(flags, _ => null) switch
-        {
-            CommandLine.Serve serve => serve.Options,
-            CommandLine.Wrong wrong => throw new ConfigurationException(wrong.Message),
-            _ => throw new System.Diagnostics.UnreachableException(),
-        };
     }
 }

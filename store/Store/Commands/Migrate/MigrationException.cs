@@ -1,9 +1,13 @@
 using System.Security.Authentication;
 using Grpc.Core;
+using Store.Agent;
+using Store.Server;
+using Store.State;
+using Store.Storage;
 
 namespace Store;
 
-/// <summary>What keeps an etcd from being moved, in one word for programs.</summary>
+/// <summary>Why a migration cannot proceed. `/status` reports the name as its reason.</summary>
 enum MigrationFailure
 {
     Failed,
@@ -54,6 +58,17 @@ sealed class MigrationException(string message, MigrationFailure reason = Migrat
             ? new($"etcd does not answer: {words}", MigrationFailure.Unreachable)
             : new($"etcd refuses it: {words}");
     }
+
+    /// <summary>Returns whether the exception is a failure of the migration, as opposed to a bug.</summary>
+    public static bool IsExpected(Exception e) =>
+        e
+            is MigrationException
+                or BackendFormatException
+                or BackupException
+                or StorageException
+                or BootException
+                or IOException
+                or UnauthorizedAccessException;
 
     public static string Words(Exception failure) =>
         failure is RpcException { Status: var status } ? Cause(failure)?.Message ?? status.Detail : failure.Message;

@@ -11,8 +11,8 @@ using Store.Storage;
 namespace Store;
 
 /// <summary>
-/// A <see cref="Migration"/> that nobody sits in front of, as in the pod of an operator. It tells at `/status` how far it
-/// is. Whatever is wrong is told there, too, and tried again: it only ends when etcd's place can be taken.
+/// A <see cref="Migration"/> without a terminal, as in the operator's pods. It reports progress and failures at
+/// `/status`, retries after every failure, and returns only when the store can replace etcd.
 /// </summary>
 /// <param name="open">The way to etcd, with what its files hold now.</param>
 /// <param name="switchFile">Says "true" when it is time to switch over.</param>
@@ -58,12 +58,17 @@ sealed class UnattendedMigration(
             using var etcd = open(tell);
             if (pod is not null)
                 await RequireAnotherKubernetesAsync(etcd, pod, stopping);
-            var move = new Migration(etcd, member, new(UntilToldAsync, $"{switchFile} says when to switch over"), tell);
+            var migration = new Migration(
+                etcd,
+                member,
+                new(UntilToldAsync, $"{switchFile} says when to switch over"),
+                tell
+            );
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            var watching = WatchAsync(etcd, move, ending.Token);
+            var watching = WatchAsync(etcd, migration, ending.Token);
             try
             {
-                await move.RunAsync(stopping);
+                await migration.RunAsync(stopping);
                 return true;
             }
             finally
@@ -72,7 +77,7 @@ sealed class UnattendedMigration(
                 await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
-        catch (Exception e) when (MigrateCommand.IsExpected(e))
+        catch (Exception e) when (MigrationException.IsExpected(e))
         {
             var reason = e switch
             {
@@ -128,7 +133,7 @@ sealed class UnattendedMigration(
     }
 
     /// <summary>Holds the copy against what etcd has, again and again.</summary>
-    async Task WatchAsync(EtcdSource etcd, Migration move, CancellationToken ending)
+    async Task WatchAsync(EtcdSource etcd, Migration migration, CancellationToken ending)
     {
         // Everything that etcd had then is in the copy.
         long? current = null;
@@ -146,7 +151,7 @@ sealed class UnattendedMigration(
                 silence = e;
             }
             await Task.Delay(Look, ending);
-            var (stage, copied) = (move.Stage, move.Revision);
+            var (stage, copied) = (migration.Stage, migration.Revision);
             if (newest is not null && copied >= newest)
                 current = asked;
             // What was wrong is over when the copy is there.
@@ -154,12 +159,13 @@ sealed class UnattendedMigration(
             report = new()
             {
                 Stage = stage.ToString(),
-                ClusterId = move.Cluster == 0 ? null : move.Cluster.ToString("x16", CultureInfo.InvariantCulture),
+                ClusterId =
+                    migration.Cluster == 0 ? null : migration.Cluster.ToString("x16", CultureInfo.InvariantCulture),
                 Revision = newest ?? report.Revision,
                 CopiedRevision = copied,
                 LagSeconds = current is { } then ? (long)Stopwatch.GetElapsedTime(then).TotalSeconds : null,
                 Reason = silence?.Reason.ToString() ?? (over ? null : report.Reason),
-                Message = silence?.Message ?? (over ? null : move.Anew ?? report.Message),
+                Message = silence?.Message ?? (over ? null : migration.Anew ?? report.Message),
             };
         }
     }

@@ -1,4 +1,4 @@
-using System.Globalization;
+using System.CommandLine;
 using Store.Protocol;
 using Store.Raft;
 using Store.Server;
@@ -7,57 +7,45 @@ using Store.Storage;
 namespace Store;
 
 /// <summary>
-/// `store recover`: a cluster that has lost its quorum for good goes on from one member's disk. It explains first, and
-/// then does what a start with --force-new-cluster does: one record in the log removes the other members, and it is
-/// there as a whole or not at all.
+/// `store recover`: recovers from permanent quorum loss with one member's data directory. After a confirmation it does
+/// what a start with --force-new-cluster does: one atomic log record removes the other members.
 /// </summary>
 static class RecoverCommand
 {
-    const string Name = "store recover";
     const string Agreement = "yes";
 
-    const string Help = """
-        Usage:
-          store recover --data-dir DIR  Form a cluster anew whose quorum is lost for good, from one member's disk.
-          store recover --data-dir A --data-dir B ...
-                                        Tell which disk has the most. Nothing is changed.
+    const string Description = """
+        Recover from quorum loss with the data directory of one member.
 
-        It explains what the disk holds and what may be missing, and asks before it changes anything. Then start the
-        member as always. It serves alone, and others can be added.
-
-        Flags:
-          --data-dir DIR                ETCD_DATA_DIR, STORE_DATA_DIR or 'default.etcd' if not given.
-          --wal-dir DIR                 Where the member was started with one.
-          --yes                         Do not ask.
+        It shows what the directory contains and what may be lost, and asks before it changes anything.
+        Then start the member as usual: it serves alone, and you can add other members.
+        With several --data-dir options, it only reports which directory is the most complete.
         """;
 
-    public static int Run(string[] arguments, TextReader input, TextWriter output, TextWriter error)
+    static readonly Option<bool> Yes = CommandOptions.Switch("--yes", "Do not ask for confirmation.");
+
+    public static Command Create()
     {
-        try
+        var command = new Command("recover", Description)
         {
-            var given = CommandArguments.Parse(Name, arguments, ["data-dir", "wal-dir", "yes", "help"], "yes");
-            if (given.WantsHelp)
-            {
-                output.WriteLine(Help);
-                return 0;
-            }
-            if (given.HasFile)
-                throw new ConfigurationException($"'{given.File}' is no flag; a folder stands behind --data-dir");
-            if (given.Texts("data-dir") is { Count: > 1 } several)
-                return Compare(several, given, output) ? 0 : 1;
-            return Recover(given, input, output) ? 0 : 1;
-        }
-        catch (Exception e) when (e is ConfigurationException or StorageException or BootException)
+            DataDirectoryOptions.DataDir,
+            DataDirectoryOptions.WalDir,
+            Yes,
+        };
+        command.SetAction(parsed =>
         {
-            error.WriteLine($"{Name}: {e.Message}");
-            return 1;
-        }
+            var succeeded = parsed.GetValue(DataDirectoryOptions.DataDir) is { Length: > 1 } several
+                ? Compare(several, parsed, Console.Out)
+                : Recover(parsed, Console.In, Console.Out);
+            return succeeded ? 0 : 1;
+        });
+        return command;
     }
 
     /// <summary>Returns whether any of the directories is usable.</summary>
-    static bool Compare(IReadOnlyList<string> directories, CommandArguments given, TextWriter output)
+    static bool Compare(IReadOnlyList<string> directories, ParseResult parsed, TextWriter output)
     {
-        if (given.Has("wal-dir") || given.Has("yes"))
+        if (parsed.Has(DataDirectoryOptions.WalDir) || parsed.Has(Yes))
             throw new ConfigurationException(
                 "several data directories are only compared: take --wal-dir and --yes away, or give the one"
                     + " --data-dir to go on with"
@@ -84,10 +72,11 @@ static class RecoverCommand
         return candidates.Count > 0;
     }
 
-    static bool Recover(CommandArguments given, TextReader input, TextWriter output)
+    static bool Recover(ParseResult parsed, TextReader input, TextWriter output)
     {
-        var (directory, walFolder) = (DataDirectories.Of(given), DataDirectories.WalOf(given));
-        var candidate = RecoveryCandidate.Read(directory, walFolder);
+        var directory = DataDirectoryOptions.DataDirectory(parsed);
+        var walDirectory = DataDirectoryOptions.WalDirectory(parsed);
+        var candidate = RecoveryCandidate.Read(directory, walDirectory);
         RecoveryReport.Explain(candidate, output);
         if (!candidate.Others.Any())
         {
@@ -95,7 +84,7 @@ static class RecoverCommand
             return true;
         }
         RequireNoQuorum(candidate);
-        if (!given.Has("yes"))
+        if (!parsed.Has(Yes))
         {
             output.Write($"Go on with this disk alone? Type '{Agreement}': ");
             var answer = input.ReadLine()?.Trim();
@@ -109,15 +98,12 @@ static class RecoverCommand
                 return false;
             }
         }
-        if (WriteAheadLog.LastWriteIn(walFolder ?? Path.Combine(directory, "member", "wal")) != candidate.LastWrite)
+        if (WriteAheadLog.LastWriteIn(walDirectory ?? Path.Combine(directory, "member", "wal")) != candidate.LastWrite)
             throw new StorageException($"{directory}: a member has run on it since it was looked at; look again");
-        BootedStorage.Force(OptionsOf(directory, walFolder));
+        BootedStorage.Force(CommandLine.Read([$"--data-dir={directory}", $"--wal-dir={walDirectory}"]));
         output.WriteLine(
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"{candidate.Name} is the only member now. Start it as always, without --force-new-cluster, and"
-                    + $" add others with `etcdctl member add`."
-            )
+            $"{candidate.Name} is the only member now. Start it as always, without --force-new-cluster, and"
+                + " add others with `etcdctl member add`."
         );
         return true;
     }
@@ -141,7 +127,4 @@ static class RecoverCommand
                     + " first, and compare the disks"
         );
     }
-
-    static ServerOptions OptionsOf(string directory, string? walFolder) =>
-        DataDirectories.MemberWith($"--data-dir={directory}", $"--wal-dir={walFolder}");
 }

@@ -42,18 +42,18 @@ sealed record RecoveryCandidate(
         if (directory.InUse)
             throw new StorageException($"{directory.Path}: a member runs on this data directory; stop it first");
         if (directory.Problems is [var problem, ..])
-            throw new StorageException($"{problem}; {SalvageCommand.AdviceFor(directory)}");
+            throw new StorageException($"{problem}; {directory.SalvageAdvice()}");
         if (directory.Identity is not { } identity)
             throw new StorageException($"{directory.Path}: no member has begun here; give the --data-dir of one");
         if (directory.Log is not { } log || directory.State is null)
             throw new StorageException(
                 $"{directory.Path}: the log or the state is missing, although {identity} has begun; give its"
-                    + $" --wal-dir if it had one; {SalvageCommand.AdviceFor(directory)}"
+                    + $" --wal-dir if it had one; {directory.SalvageAdvice()}"
             );
         if (directory.IsRecovering)
             throw new StorageException(
                 $"{directory.Path}: the member has lost log entries and has not recovered them yet;"
-                    + $" {SalvageCommand.AdviceFor(directory)}"
+                    + $" {directory.SalvageAdvice()}"
             );
         try
         {
@@ -85,7 +85,7 @@ sealed record RecoveryCandidate(
         }
         catch (Exception e) when (e is InvariantException or StorageException { ExitCode: ExitCode.DataCorrupt })
         {
-            throw new StorageException($"{directory.Path}: {e.Message}; {SalvageCommand.AdviceFor(directory)}", e);
+            throw new StorageException($"{directory.Path}: {e.Message}; {directory.SalvageAdvice()}", e);
         }
         catch (StateFormatException e)
         {

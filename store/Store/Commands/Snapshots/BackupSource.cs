@@ -1,71 +1,58 @@
+using System.CommandLine;
 using System.Globalization;
 using Store.Agent;
 using Store.Protocol;
-using Store.Server;
 using Store.State;
+using static Store.CommandOptions;
 
 namespace Store;
 
 /// <summary>The part of `store snapshot restore` that takes backups of the agent instead of a file.</summary>
-sealed class BackupSource
+sealed class BackupSource(ParseResult parsed, LocationOptions location, RecoveryTarget target)
 {
-    public static readonly IReadOnlyList<string> Flags =
-    [
-        "from",
-        "to-time",
-        "to-revision",
-        "backup-cluster",
-        "encryption-key-file",
-        "scratch-dir",
-        .. LocationFlags.All,
-    ];
+    static readonly Option<string> From = Value("--from", "LOCATION", "Restore the backups at the agent's --location."),
+        ToTime = Value(
+            "--to-time",
+            "TIME",
+            "With --from: restore this point in time, such as 2026-11-27T20:34:00Z. The default is the latest."
+        ),
+        ToRevision = Value("--to-revision", "N", "With --from: restore this revision."),
+        Cluster = Value("--backup-cluster", "ID", "With --from: the cluster, if the location has backups of several."),
+        EncryptionKey = Value(
+            "--encryption-key-file",
+            "FILE",
+            "With --from: the agent's key, or the private key if the agent has a public key."
+        );
 
-    readonly CommandArguments arguments;
-    readonly LocationOptions location;
-    readonly RecoveryTarget target;
-
-    BackupSource(CommandArguments arguments, LocationOptions location, RecoveryTarget target)
-    {
-        this.arguments = arguments;
-        this.location = location;
-        this.target = target;
-    }
+    public static readonly IReadOnlyList<Option> Options = [From, ToTime, ToRevision, Cluster, EncryptionKey];
 
     /// <summary>Null without --from.</summary>
     /// <exception cref="ConfigurationException">Flags do not fit together.</exception>
-    public static BackupSource? Of(CommandArguments arguments)
+    public static BackupSource? Of(ParseResult parsed)
     {
-        if (!arguments.Has("from"))
-        {
-            if (Flags.Except(SnapshotFile.Flags).FirstOrDefault(arguments.Has) is { } stray)
-                throw new ConfigurationException($"--{stray} goes with --from, a location of backups");
-            return null;
-        }
-        if (arguments.HasFile)
+        if (parsed.GetValue(From) is not { } from)
+            return Options.FirstOrDefault(parsed.Has) is { } stray
+                ? throw new ConfigurationException($"{stray.Name} goes with --from, a location of backups")
+                : null;
+        if (parsed.GetValue(SnapshotFile.Source) is not null)
             throw new ConfigurationException("there are a file and --from; give one of them");
-        if (SnapshotFile.Flags.Except(Flags).FirstOrDefault(arguments.Has) is { } ofFile)
-            throw new ConfigurationException($"--{ofFile} goes with a file at a URL, and not with --from");
-        return new(arguments, LocationFlags.Read(arguments, "from"), TargetOf(arguments));
+        if (SnapshotFile.HttpOptions.FirstOrDefault(parsed.Has) is { } ofFile)
+            throw new ConfigurationException($"{ofFile.Name} goes with a file at a URL, and not with --from");
+        return new(parsed, ObjectStoreOptions.Read(parsed, From.Name, from), TargetOf(parsed));
     }
 
-    /// <param name="make">Makes the data directory of a backend's buckets.</param>
-    public (RestoredState Restored, RecoveryPlan Plan) Restore(
-        string dataDirectory,
-        RestoreOptions options,
-        Func<Func<string, IEnumerable<BackendPair>>, RestoreOptions, RestoredState> make
-    ) => RestoreAsync(dataDirectory, options, make).GetAwaiter().GetResult();
-
-    async Task<(RestoredState, RecoveryPlan)> RestoreAsync(
+    /// <param name="make">Creates the data directory from a backend's buckets.</param>
+    public async Task<(RestoredState Restored, RecoveryPlan Plan)> RestoreAsync(
         string dataDirectory,
         RestoreOptions options,
         Func<Func<string, IEnumerable<BackendPair>>, RestoreOptions, RestoredState> make
     )
     {
-        var key = arguments.TextOrNull("encryption-key-file") is { } file ? BackupKey.Read(file) : null;
+        var key = parsed.GetValue(EncryptionKey) is { } file ? BackupKey.Read(file) : null;
         using var opened = location.Open();
         var content = await new BackupCatalog(opened, key).ReadAsync("", CancellationToken.None);
-        var plan = RecoveryPlanner.Find(content, arguments.TextOrNull("backup-cluster"), target);
-        using var scratch = new RestoreScratch(arguments, dataDirectory);
+        var plan = RecoveryPlanner.Find(content, parsed.GetValue(Cluster), target);
+        using var scratch = new RestoreScratch(parsed, dataDirectory);
         RestoreSpace.Require(dataDirectory, scratch.Folder, plan.Chain.Sum(backup => backup.PlainBytes));
         using var unpacked = await UnpackAsync(plan, content, new(opened, key), new(scratch.Folder));
         var backend = unpacked.Backend;
@@ -119,13 +106,13 @@ sealed class BackupSource
             + (target is RecoveryTarget.Time ? " instead of --to-time" : "");
     }
 
-    static RecoveryTarget TargetOf(CommandArguments arguments)
+    static RecoveryTarget TargetOf(ParseResult parsed)
     {
-        if (arguments.Has("to-time") && arguments.Has("to-revision"))
+        if (parsed.Has(ToTime) && parsed.Has(ToRevision))
             throw new ConfigurationException("give --to-time or --to-revision, not both");
-        if (arguments.Number("to-revision") is { } revision)
+        if (parsed.Number(ToRevision) is { } revision)
             return new RecoveryTarget.Revision(revision);
-        if (arguments.TextOrNull("to-time") is not { } text)
+        if (parsed.GetValue(ToTime) is not { } text)
             return new RecoveryTarget.Latest();
         // A time without a zone would be another one on another machine.
         return

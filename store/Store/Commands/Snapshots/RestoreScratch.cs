@@ -1,3 +1,4 @@
+using System.CommandLine;
 using Store.Agent;
 
 namespace Store;
@@ -6,13 +7,24 @@ namespace Store;
 /// restored state, too. What lies beside it belongs to others.</summary>
 sealed class RestoreScratch : IDisposable
 {
-    public RestoreScratch(CommandArguments arguments, string dataDirectory)
+    public static readonly Option<string> Parent = CommandOptions.Value(
+        "--scratch-dir",
+        "DIR",
+        "For downloads and unpacked backups; by default, beside the data directory."
+    );
+
+    public static readonly Option<bool> Once = CommandOptions.Switch(
+        "--once",
+        "Do nothing if this member is already restored, and start over after an interrupted restore."
+    );
+
+    public RestoreScratch(ParseResult parsed, string dataDirectory)
     {
         var data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(dataDirectory));
-        var parent = arguments.TextOrNull("scratch-dir") ?? Path.GetDirectoryName(data)!;
+        var parent = parsed.GetValue(Parent) ?? Path.GetDirectoryName(data)!;
         Folder = Path.Combine(parent, Path.GetFileName(data) + ".restoring");
         // What an interrupted restore has left: nobody else restores this member.
-        if (arguments.Has("once") && Directory.Exists(Folder))
+        if (parsed.GetValue(Once) && Directory.Exists(Folder))
             Directory.Delete(Folder, recursive: true);
         PrivateFile.CreateFolder(Folder);
     }

@@ -1,149 +1,94 @@
+using System.CommandLine;
+using System.CommandLine.Help;
 using Store.Agent;
 using Store.Protocol;
 using Store.Server;
 using Store.State;
 using Store.Storage;
+using static Store.CommandOptions;
 
 namespace Store;
 
-/// <summary>`store snapshot status|restore`: what etcdutl does, with its flags and its forms of output; and a restore
-/// from what the backup agent stored.</summary>
+/// <summary>`store snapshot status|restore`: etcdutl's commands, with its flags and output formats. `restore` also
+/// reads the agent's backups.</summary>
 static class SnapshotCommand
 {
-    const string Name = "store snapshot";
+    const string RestoreDescription = """
+        Create the data directory of one member of a new cluster, from a snapshot or from backups.
 
-    /// <summary>All of them, so that people can copy what they start the member with. Few matter here.</summary>
-    static readonly string[] OfMember = [.. CommandLine.MemberFlags];
-    static readonly string[] OfStatus = ["write-out", "help"];
-    static readonly string[] OfRestore =
-    [
-        .. OfMember,
-        "skip-hash-check",
-        "bump-revision",
-        "above-revision",
-        "mark-compacted",
-        "initial-memory-map-size",
-        "once",
-        .. BackupSource.Flags,
-        .. SnapshotFile.Flags,
-        .. OfStatus,
-    ];
-
-    const string Help = """
-        Usage:
-          store snapshot status FILE       Tell hash, revision, number of keys and size of a snapshot.
-          store snapshot restore FILE      Make the data directory of one member of a new cluster.
-          store snapshot restore --from LOCATION
-                                           The same from backups that `store agent` stored.
-
-        The file is what `etcdctl snapshot save` wrote, from etcd or from this store. Restore also takes one at
-        https://..., s3://BUCKET/FILE or azblob://CONTAINER/FILE.
-
-        Flags of both:
-          -w, --write-out 'simple'         simple, table, json or fields.
-
-        Flags of restore:
-          --data-dir '<name>.etcd'         The data directory to make; it must not be there, or be empty.
-          --name 'default'                 Human-readable name of this member.
-          --initial-cluster 'default=http://localhost:2380'
-                                           Members of the new cluster: name=peer-url,...
-          --initial-cluster-token 'etcd-cluster'
-                                           Makes ids of different clusters differ.
-          --initial-advertise-peer-urls 'http://localhost:2380'
-                                           This member's peer URLs for the rest of the cluster.
-          --wal-dir ''                     A folder of its own for the log.
-          --skip-hash-check                For a database copied out of a data directory.
-          --bump-revision 1000000000       How much to raise the revision by, so that none is handed out twice;
-                                           0 goes on where the snapshot ends.
-          --above-revision 0               A revision that was handed out already: what is restored is raised to it
-                                           before --bump-revision is added.
-          --mark-compacted                 Everything up to the new revision counts as compacted, so that watchers
-                                           begin anew (always so when the revision is raised).
-          --once                           Do nothing where this member is restored already,
-                                           and start over where a restore was interrupted.
-
-        Flags of restore from a URL:
-          --http-authorization-file FILE   With the value of the header Authorization, such as Bearer ...
-          --http-cacert FILE               The authorities (PEM) that the server's certificate has to be of.
-          --public-hosts-only              Go to no address of this machine or of a private network.
-
-        Flags of restore --from:
-          --from LOCATION                  Where the agent stored them, as its --location.
-          --to-time TIME                   The state of this moment, such as 2026-11-27T20:34:00Z, and nothing
-                                           later; the latest if neither is given.
-          --to-revision N                  The state of this revision.
-          --backup-cluster ID              Which cluster's backups, if there are several, in hexadecimal.
-          --s3-endpoint, --s3-region, --s3-path-style, --s3-credentials-dir, --s3-cacert
-                                           As the agent's.
-          --azure-account, --azure-endpoint, --azure-credentials-dir
-                                           As the agent's.
-          --encryption-key-file FILE       The key that they are encrypted with;
-                                           for a public key, the file with the private one.
-          --scratch-dir FOLDER             Takes the backups unpacked; a folder beside the data directory if
-                                           not given.
-
-        Every member is restored from the same file, or to the same revision, with the
-        same --initial-cluster, --initial-cluster-token, --bump-revision and --above-revision, and then started
-        with these flags. Its other flags may be copied, too: they change nothing here.
+        The data directory must be empty or not exist. Restore every member from the same file, or to the same revision.
+        Use the same --initial-cluster, --initial-cluster-token, --bump-revision and --above-revision for all of them.
+        Then start each member with these flags. Its other flags are accepted here too, and have no effect.
         """;
 
-    public static int Run(string[] arguments, TextWriter output, TextWriter error)
+    static readonly Argument<string> StatusFile = new("FILE")
     {
-        try
-        {
-            output.WriteLine(Answer(arguments));
-            return 0;
-        }
-        catch (Exception e) when (e is ConfigurationException or BootException or StorageException or BackupException)
-        {
-            error.WriteLine("store: " + e.Message);
-            return 1;
-        }
-    }
+        Description = "A file from `etcdctl snapshot save`, of etcd or of this store.",
+    };
 
-    static string Answer(string[] arguments) =>
-        arguments switch
+    static readonly Option<bool> SkipHashCheck = Switch(
+            "--skip-hash-check",
+            "Accept a database that was copied out of a data directory."
+        ),
+        MarkCompacted = Switch(
+            "--mark-compacted",
+            "Mark the new revision as compacted, so that watchers resync. Implied when the revision is raised."
+        );
+
+    static readonly Option<string> BumpRevision = Value(
+            "--bump-revision",
+            "N",
+            "Added to the revision, so that none is used twice; 0 continues where the snapshot ends.",
+            RestoreOptions.Default.BumpRevision
+        ),
+        AboveRevision = Value(
+            "--above-revision",
+            "N",
+            "A revision that clients have seen. The revision is raised to it before --bump-revision is added."
+        );
+
+    static readonly MemberFlagOptions Member = MemberFlagOptions.Showing(
+        "name",
+        "data-dir",
+        "wal-dir",
+        "initial-cluster",
+        "initial-cluster-token",
+        "initial-advertise-peer-urls"
+    );
+
+    public static Command Create()
+    {
+        var status = new Command("status", "Print the hash, revision, key count and size of a snapshot.")
         {
-            ["status", .. var rest] => Status(CommandArguments.Parse(Name, rest, OfStatus)),
-            ["restore", .. var rest] => Restore(
-                CommandArguments.Parse(
-                    Name,
-                    rest,
-                    OfRestore,
-                    [
-                        "skip-hash-check",
-                        "mark-compacted",
-                        "once",
-                        .. LocationFlags.Booleans,
-                        .. SnapshotFile.Booleans,
-                        .. CommandLine.MemberSwitches,
-                    ]
-                )
-            ),
-            [] or ["--help" or "-h" or "help"] => Help,
-            [var other, ..] => throw new ConfigurationException(
-                $"unknown command 'snapshot {other}': it is 'snapshot status' or 'snapshot restore'; see store"
-                    + " snapshot --help"
-            ),
+            StatusFile,
         };
-
-    static string Status(CommandArguments arguments)
-    {
-        if (arguments.WantsHelp)
-            return Help;
-        using var snapshot = SnapshotArchive.Open(arguments.File, HashCheck.IfThere);
-        return SnapshotReport.Write(snapshot.Status(), arguments.Output);
+        status.SetAction(parsed => Console.WriteLine(Status(parsed)));
+        var restore = new Command("restore", RestoreDescription) { SnapshotFile.Source }
+            .With([.. Member.All, SkipHashCheck, BumpRevision, AboveRevision, MarkCompacted])
+            .With([RestoreScratch.Once, RestoreScratch.Parent, .. SnapshotFile.HttpOptions])
+            .With([.. BackupSource.Options, .. ObjectStoreOptions.All])
+            // etcdutl's size of bbolt's memory map.
+            .With([new Option<string>("--initial-memory-map-size") { Hidden = true }]);
+        restore.SetAction(async parsed => Console.WriteLine(await RestoreAsync(parsed)));
+        var snapshot = new Command("snapshot", "Inspect or restore a snapshot.") { status, restore, WriteOut };
+        snapshot.SetAction(new HelpAction().Invoke);
+        return snapshot;
     }
 
-    static string Restore(CommandArguments arguments)
+    static string Status(ParseResult parsed)
     {
-        if (arguments.WantsHelp)
-            return Help;
-        var options = OptionsOf(arguments);
-        var member = MemberOf(arguments);
+        using var snapshot = SnapshotArchive.Open(parsed.GetRequiredValue(StatusFile), HashCheck.IfThere);
+        return SnapshotReport.Write(snapshot.Status(), parsed.Format());
+    }
+
+    static async Task<string> RestoreAsync(ParseResult parsed)
+    {
+        var format = parsed.Format();
+        var options = OptionsOf(parsed);
+        var member = Member.Read(parsed);
         var (clusterId, self, members) = InitialMembership.Of(member);
         if (
-            arguments.Has("once")
+            parsed.GetValue(RestoreScratch.Once)
             && SnapshotRestore.IsDone(member.DataDirectory, member.WalDirectory, new(clusterId, self))
         )
             return $"{member.DataDirectory} holds member {self} already";
@@ -157,21 +102,16 @@ static class SnapshotCommand
                 how
             );
 
-        if (BackupSource.Of(arguments) is { } backups)
+        if (BackupSource.Of(parsed) is { } backups)
         {
-            var (told, plan) = backups.Restore(member.DataDirectory, options, Make);
-            return SnapshotReport.Write(told, new(clusterId, self), member.DataDirectory, arguments.Output, plan)
-                + (members.Count > 1 && arguments.Output == "simple" ? ForOthers(plan) : "");
+            var (restored, plan) = await backups.RestoreAsync(member.DataDirectory, options, Make);
+            return SnapshotReport.Write(restored, new(clusterId, self), member.DataDirectory, format, plan)
+                + (members.Count > 1 && format == "simple" ? ForOthers(plan) : "");
         }
 
-        using var file = SnapshotFile.Of(arguments, member.DataDirectory);
-        using var snapshot = file.Open(arguments.Has("skip-hash-check") ? HashCheck.Skipped : HashCheck.Required);
-        return SnapshotReport.Write(
-            Make(snapshot.Read, options),
-            new(clusterId, self),
-            member.DataDirectory,
-            arguments.Output
-        );
+        using var file = await SnapshotFile.FetchAsync(parsed, member.DataDirectory);
+        using var snapshot = file.Open(parsed.GetValue(SkipHashCheck) ? HashCheck.Skipped : HashCheck.Required);
+        return SnapshotReport.Write(Make(snapshot.Read, options), new(clusterId, self), member.DataDirectory, format);
     }
 
     /// <summary>More may be backed up until they are restored, and all have to begin with the same.</summary>
@@ -179,22 +119,16 @@ static class SnapshotCommand
         $"\nrestore the other members with --to-revision {plan.Until} --backup-cluster"
         + $" {plan.Chain[0].Incarnation ?? plan.Chain[0].ClusterId}";
 
-    /// <summary>The start of a member knows these flags, and how they must fit together.</summary>
-    static ServerOptions MemberOf(CommandArguments arguments) =>
-        DataDirectories.MemberWith([
-            .. OfMember.Where(arguments.Has).Select(name => $"--{name}={arguments.Text(name)}"),
-        ]);
-
-    static RestoreOptions OptionsOf(CommandArguments arguments)
+    static RestoreOptions OptionsOf(ParseResult parsed)
     {
-        var bump = arguments.Number("bump-revision") ?? RestoreOptions.Default.BumpRevision;
-        var mark = arguments.Boolean("mark-compacted") ?? bump > 0;
+        var bump = parsed.Number(BumpRevision)!.Value;
+        var mark = parsed.GetResult(MarkCompacted) is { Implicit: false } ? parsed.GetValue(MarkCompacted) : bump > 0;
         if (bump > 0 != mark)
             throw new ConfigurationException(
                 "--mark-compacted and a --bump-revision above 0 go together: without the mark watchers would"
                     + " wait for revisions that nobody writes"
             );
-        var above = arguments.Number("above-revision") ?? 0;
+        var above = parsed.Number(AboveRevision) ?? 0;
         if (above > 0 && bump == 0)
             throw new ConfigurationException(
                 "--above-revision goes with a --bump-revision above 0: what is restored has to differ from"

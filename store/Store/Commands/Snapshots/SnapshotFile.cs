@@ -1,45 +1,54 @@
+using System.CommandLine;
 using Store.Agent;
 using Store.Protocol;
-using Store.Server;
 using Store.Storage;
+using static Store.CommandOptions;
 
 namespace Store;
 
 /// <summary>The snapshot that a restore begins with: a file here, or one that is brought here from a URL or a
 /// bucket.</summary>
-sealed class SnapshotFile : IDisposable
+/// <param name="name">What the user called it.</param>
+/// <param name="scratch">Contains the download; null for a local file.</param>
+sealed class SnapshotFile(string name, string path, RestoreScratch? scratch) : IDisposable
 {
-    /// <summary>Of a URL.</summary>
-    static readonly string[] OfUrl = ["http-authorization-file", "http-cacert", "public-hosts-only"];
+    public static readonly Argument<string?> Source = new("FILE")
+    {
+        Description =
+            "A file from `etcdctl snapshot save`: a path, an HTTP(S) URL, s3://BUCKET/FILE or azblob://CONTAINER/FILE.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
 
-    public static readonly IReadOnlyList<string> Flags = [.. OfUrl, "scratch-dir", .. LocationFlags.All];
+    static readonly Option<string> Authorization = Value(
+            "--http-authorization-file",
+            "FILE",
+            "With a URL: contains the value of the Authorization header."
+        ),
+        CaFile = Value("--http-cacert", "FILE", "With a URL: CA certificates that verify the server.");
 
-    public static readonly IReadOnlyList<string> Booleans = ["public-hosts-only"];
+    static readonly Option<bool> PublicHostsOnly = Switch(
+        "--public-hosts-only",
+        "With a URL: reject addresses of this machine and of private networks."
+    );
 
-    readonly string name;
-    readonly string path;
-
-    /// <summary>Where the file was brought to; null for one that was here.</summary>
-    readonly RestoreScratch? scratch;
-
-    SnapshotFile(string name, string path, RestoreScratch? scratch) =>
-        (this.name, this.path, this.scratch) = (name, path, scratch);
+    public static readonly IReadOnlyList<Option> HttpOptions = [Authorization, CaFile, PublicHostsOnly];
 
     /// <exception cref="ConfigurationException">Flags do not fit together.</exception>
     /// <exception cref="BackupException">It cannot be had, or does not fit onto the disk.</exception>
-    public static SnapshotFile Of(CommandArguments arguments, string dataDirectory)
+    public static async Task<SnapshotFile> FetchAsync(ParseResult parsed, string dataDirectory)
     {
-        var from = arguments.File;
+        var from = parsed.GetValue(Source)
+            ?? throw new ConfigurationException("name the file; see store snapshot restore --help");
         var url =
-            Uri.TryCreate(from, UriKind.Absolute, out var parsed) && from.Contains("://", StringComparison.Ordinal)
-                ? parsed
+            Uri.TryCreate(from, UriKind.Absolute, out var uri) && from.Contains("://", StringComparison.Ordinal)
+                ? uri
                 : null;
-        var fitting =
-            url is null ? []
-            : url.Scheme is "http" or "https" ? [.. OfUrl, "scratch-dir"]
-            : Flags.Except(OfUrl).ToList();
-        if (Flags.Except(fitting).FirstOrDefault(arguments.Has) is { } stray)
-            throw new ConfigurationException($"--{stray} does not go with the file {from}");
+        var unfit =
+            url is null ? [.. HttpOptions, RestoreScratch.Parent, .. ObjectStoreOptions.All]
+            : url.Scheme is "http" or "https" ? ObjectStoreOptions.All
+            : HttpOptions;
+        if (unfit.FirstOrDefault(parsed.Has) is { } stray)
+            throw new ConfigurationException($"{stray.Name} does not go with the file {from}");
         if (url is null)
         {
             if (File.Exists(from))
@@ -47,14 +56,15 @@ sealed class SnapshotFile : IDisposable
             return new(from, from, scratch: null);
         }
 
-        var scratch = new RestoreScratch(arguments, dataDirectory);
-        var file = new SnapshotFile(from.Split('?')[0], Path.Combine(scratch.Folder, "snapshot.download"), scratch);
+        var scratch = new RestoreScratch(parsed, dataDirectory);
+        var path = Path.Combine(scratch.Folder, "snapshot.download");
+        var file = new SnapshotFile(from.Split('?')[0], path, scratch);
         try
         {
-            var download = new SnapshotDownload(file.path, bytes =>
+            var download = new SnapshotDownload(path, bytes =>
                 RestoreSpace.Require(dataDirectory, scratch.Folder, bytes)
             );
-            SaveAsync(download, arguments, url).GetAwaiter().GetResult();
+            await SaveAsync(download, parsed, url);
             return file;
         }
         catch
@@ -64,20 +74,20 @@ sealed class SnapshotFile : IDisposable
         }
     }
 
-    static Task SaveAsync(SnapshotDownload download, CommandArguments arguments, Uri url)
+    static Task SaveAsync(SnapshotDownload download, ParseResult parsed, Uri url)
     {
         if (url.Scheme is "http" or "https")
             return download.SaveAsync(
                 url,
                 new UrlOptions(
-                    arguments.TextOrNull("http-authorization-file"),
-                    arguments.TextOrNull("http-cacert"),
-                    arguments.Has("public-hosts-only")
+                    parsed.GetValue(Authorization),
+                    parsed.GetValue(CaFile),
+                    parsed.GetValue(PublicHostsOnly)
                 ),
                 CancellationToken.None
             );
-        if (LocationFlags.Read(arguments, "the file", arguments.File) is not LocationOptions.Server place)
-            throw new ConfigurationException($"the file {arguments.File} is on this machine: give its path");
+        if (ObjectStoreOptions.Read(parsed, "the file", url.OriginalString) is not LocationOptions.Server place)
+            throw new ConfigurationException($"the file {url.OriginalString} is on this machine: give its path");
         var at = place.Prefix.LastIndexOf('/');
         var folder = place with { Prefix = at < 0 ? "" : place.Prefix[..at] };
         return download.SaveAsync(folder, place.Prefix[(at + 1)..], CancellationToken.None);

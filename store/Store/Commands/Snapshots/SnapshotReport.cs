@@ -1,26 +1,25 @@
 using System.Globalization;
-using System.Text;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Store.Agent;
 using Store.State;
 using Store.Storage;
 
 namespace Store;
 
-/// <summary>Answers of `store snapshot` in etcdutl's forms.</summary>
+/// <summary>The output of `store snapshot`, in etcdutl's formats.</summary>
 static class SnapshotReport
 {
-    public static string Write(SnapshotStatus status, string form) =>
-        form switch
+    public static string Write(SnapshotStatus status, string format) =>
+        format switch
         {
-            "json" => Json(json =>
+            "json" => new JsonObject
             {
-                json.WriteNumber("hash", status.Hash);
-                json.WriteNumber("revision", status.Revision);
-                json.WriteNumber("totalKey", status.TotalKeys);
-                json.WriteNumber("totalSize", status.TotalSizeBytes);
-                json.WriteString("version", status.Version);
-            }),
+                ["hash"] = status.Hash,
+                ["revision"] = status.Revision,
+                ["totalKey"] = status.TotalKeys,
+                ["totalSize"] = status.TotalSizeBytes,
+                ["version"] = status.Version,
+            }.ToJsonString(),
             "fields" => Lines(
                 ("Hash", status.Hash),
                 ("Revision", status.Revision),
@@ -36,30 +35,15 @@ static class SnapshotReport
     public static string Write(
         RestoredState restored,
         DataOwner member,
-        string folder,
-        string form,
+        string directory,
+        string format,
         RecoveryPlan? plan = null
     ) =>
-        form switch
+        format switch
         {
-            "json" => Json(json =>
-            {
-                json.WriteString("dataDir", folder);
-                json.WriteNumber("clusterId", member.ClusterId);
-                json.WriteNumber("memberId", member.Member.Value);
-                json.WriteNumber("revision", restored.Revision.Value);
-                json.WriteNumber("snapshotRevision", restored.SnapshotRevision.Value);
-                json.WriteNumber("rows", restored.Rows);
-                json.WriteNumber("leases", restored.Leases);
-                json.WriteNumber("droppedAlarms", restored.DroppedAlarms);
-                if (plan is null)
-                    return;
-                json.WriteString("backup", plan.Chain[0].Id);
-                json.WriteNumber("deltas", plan.Chain.Count - 1);
-                json.WriteString("backupTime", plan.Moment);
-            }),
+            "json" => Json(restored, member, directory, plan),
             "fields" => Lines(
-                ("DataDir", folder),
+                ("DataDir", directory),
                 ("ClusterID", member.ClusterId),
                 ("MemberID", member.Member.Value),
                 ("Revision", restored.Revision.Value),
@@ -82,7 +66,7 @@ static class SnapshotReport
                     : $"took backup {plan.Chain[0].Id} and {plan.Chain.Count - 1} deltas: the state of"
                         + $" {plan.Moment.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}\n"
             )
-                + $"restored {folder} for {member}: {restored.Rows} rows and {restored.Leases} leases; the"
+                + $"restored {directory} for {member}: {restored.Rows} rows and {restored.Leases} leases; the"
                 + $" revision was {restored.SnapshotRevision} and is {restored.Revision}"
                 + (
                     restored.DroppedAlarms > 0
@@ -125,36 +109,41 @@ static class SnapshotReport
         return string.Join(
             '\n',
             Rule('┌', '┬', '┐'),
-            Cells(columns.Zip(widths, (column, width) => Centred(column.Header, width))),
+            Cells(columns.Zip(widths, (column, width) => Centered(column.Header, width))),
             Rule('├', '┼', '┤'),
             Cells(columns.Zip(widths, (column, width) => column.Value.PadLeft(width))),
             Rule('└', '┴', '┘')
         );
     }
 
-    static string Centred(string text, int width) =>
+    static string Centered(string text, int width) =>
         text.PadLeft(text.Length + (width - text.Length) / 2).PadRight(width);
 
-    static string Lines(params ReadOnlySpan<(string Name, object Value)> lines)
-    {
-        var text = new StringBuilder();
-        foreach (var (name, value) in lines)
-            text.Append(
-                CultureInfo.InvariantCulture,
-                $"\"{name}\" : {(value is string word ? $"\"{word}\"" : value)}\n"
-            );
-        return text.ToString().TrimEnd('\n');
-    }
+    static string Lines(params (string Name, object Value)[] lines) =>
+        string.Join(
+            '\n',
+            lines.Select(line => $"\"{line.Name}\" : {(line.Value is string ? $"\"{line.Value}\"" : line.Value)}")
+        );
 
-    static string Json(Action<Utf8JsonWriter> write)
+    static string Json(RestoredState restored, DataOwner member, string directory, RecoveryPlan? plan)
     {
-        using var buffer = new MemoryStream();
-        using (var json = new Utf8JsonWriter(buffer))
+        var json = new JsonObject
         {
-            json.WriteStartObject();
-            write(json);
-            json.WriteEndObject();
-        }
-        return Encoding.UTF8.GetString(buffer.ToArray());
+            ["dataDir"] = directory,
+            ["clusterId"] = member.ClusterId,
+            ["memberId"] = member.Member.Value,
+            ["revision"] = restored.Revision.Value,
+            ["snapshotRevision"] = restored.SnapshotRevision.Value,
+            ["rows"] = restored.Rows,
+            ["leases"] = restored.Leases,
+            ["droppedAlarms"] = restored.DroppedAlarms,
+        };
+        if (plan is not null)
+            (json["backup"], json["deltas"], json["backupTime"]) = (
+                plan.Chain[0].Id,
+                plan.Chain.Count - 1,
+                plan.Moment
+            );
+        return json.ToJsonString();
     }
 }

@@ -1,6 +1,6 @@
+using System.CommandLine;
 using System.Diagnostics;
-using System.Text;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Agent;
@@ -10,28 +10,39 @@ using Store.Server;
 
 namespace Store;
 
-/// <summary>Asks each endpoint for a key, as etcdctl does, which needs a quorum; then for alarms.</summary>
-static class EndpointHealth
+/// <summary>`etcdctl endpoint health`, with the output of etcdctl 3.5. It reads a key from each endpoint, which needs
+/// a quorum, and then lists the alarms.</summary>
+static class EndpointHealthCommand
 {
-    /// <param name="Error">Null when all is well.</param>
+    public static readonly Option<string> CommandTimeout = CommandOptions.Value(
+        "--command-timeout",
+        "DURATION",
+        "Timeout of the check; 5s by default."
+    );
+
+    static readonly Option<bool> AllMembers = CommandOptions.Switch("--cluster", "Check all members of the cluster.");
+
+    /// <param name="Error">Null if the endpoint is healthy.</param>
     readonly record struct Health(string Endpoint, TimeSpan Took, string? Error);
 
-    /// <summary>Writes what etcdctl 3.5 writes.</summary>
-    public static async Task<int> RunAsync(CommandArguments given, TextWriter output, TextWriter error)
+    public static Command Create()
     {
-        if (given.WantsHelp)
-        {
-            await output.WriteLineAsync($"etcdctl endpoint health [--cluster] [-w json]\n\n{MemberFlags.Help}");
-            return 0;
-        }
-        var patience = GoDuration.Parse(MemberFlags.Value(given, Variable, "command-timeout") ?? "5s")
+        var command = new Command("health", "Check the health of the endpoints.") { AllMembers };
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    static async Task<int> RunAsync(ParseResult parsed)
+    {
+        var (output, error) = (Console.Out, Console.Error);
+        var timeout = GoDuration.Parse(ConnectionOptions.Value(parsed, CommandTimeout) ?? "5s")
             ?? throw new ConfigurationException("--command-timeout must be a duration such as 5s");
-        using var listing = new CancellationTokenSource(patience);
-        var endpoints = await EndpointsAsync(given, listing.Token);
-        using var asking = new CancellationTokenSource(patience);
-        var all = await Task.WhenAll(endpoints.Select(endpoint => AskAsync(given, endpoint, asking.Token)));
-        if (MemberFlags.Value(given, Variable, "write-out") == "json")
-            await output.WriteLineAsync(Json(all));
+        using var listing = new CancellationTokenSource(timeout);
+        var endpoints = await EndpointsAsync(parsed, listing.Token);
+        using var checking = new CancellationTokenSource(timeout);
+        var all = await Task.WhenAll(endpoints.Select(endpoint => CheckAsync(parsed, endpoint, checking.Token)));
+        if (ConnectionOptions.Value(parsed, CommandOptions.WriteOut) == "json")
+            await output.WriteLineAsync(new JsonArray([.. all.Select(ToJson)]).ToJsonString());
         else
             foreach (var (endpoint, took, why) in all)
                 await (why is null ? output : error).WriteLineAsync(
@@ -45,52 +56,50 @@ static class EndpointHealth
         return 1;
     }
 
-    static string? Variable(string name) => Environment.GetEnvironmentVariable(name);
-
-    static async Task<string[]> EndpointsAsync(CommandArguments given, CancellationToken patience)
+    static async Task<string[]> EndpointsAsync(ParseResult parsed, CancellationToken deadline)
     {
-        var named = MemberFlags.EndpointsOf(given, Variable);
-        if (!given.Has("cluster"))
+        var named = ConnectionOptions.Endpoints(parsed);
+        if (!parsed.GetValue(AllMembers))
             return named;
         try
         {
-            using var member = new MemberClient(MemberFlags.OptionsOf(given, Variable, named[0]));
+            using var member = new MemberClient(ConnectionOptions.Read(parsed, named[0]));
             var list = await member.AskAsync(
                 (channel, headers) =>
                     new Cluster.ClusterClient(channel)
-                        .MemberListAsync(new(), headers, cancellationToken: patience)
+                        .MemberListAsync(new(), headers, cancellationToken: deadline)
                         .ResponseAsync,
-                patience
+                deadline
             );
             return [.. list.Members.SelectMany(one => one.ClientURLs)];
         }
         catch (Exception exception) when (exception is BackupException or OperationCanceledException)
         {
             throw new ConfigurationException(
-                $"failed to fetch endpoints from etcd cluster member list: {WhyNot(exception)}"
+                $"failed to fetch endpoints from etcd cluster member list: {Describe(exception)}"
             );
         }
     }
 
-    static async Task<Health> AskAsync(CommandArguments given, string endpoint, CancellationToken patience)
+    static async Task<Health> CheckAsync(ParseResult parsed, string endpoint, CancellationToken deadline)
     {
         var started = Stopwatch.GetTimestamp();
         string? why;
         try
         {
-            using var member = new MemberClient(MemberFlags.OptionsOf(given, Variable, endpoint));
-            why = await ReadAsync(member, patience) ?? await AlarmsAsync(member, patience);
+            using var member = new MemberClient(ConnectionOptions.Read(parsed, endpoint));
+            why = await ReadAsync(member, deadline) ?? await AlarmsAsync(member, deadline);
         }
         catch (BackupException exception)
         {
-            // Its authority cannot be read.
+            // The CA file cannot be read.
             why = exception.Message;
         }
         return new(endpoint, Stopwatch.GetElapsedTime(started), why);
     }
 
     /// <summary>Null when it answers. A user who may not read the key has heard so from a quorum.</summary>
-    static async Task<string?> ReadAsync(MemberClient member, CancellationToken patience)
+    static async Task<string?> ReadAsync(MemberClient member, CancellationToken deadline)
     {
         try
         {
@@ -100,10 +109,10 @@ static class EndpointHealth
                         .RangeAsync(
                             new() { Key = ByteString.CopyFromUtf8("health") },
                             headers,
-                            cancellationToken: patience
+                            cancellationToken: deadline
                         )
                         .ResponseAsync,
-                patience
+                deadline
             );
             return null;
         }
@@ -111,20 +120,20 @@ static class EndpointHealth
         {
             return exception.InnerException is RpcException { StatusCode: StatusCode.PermissionDenied }
                 ? null
-                : WhyNot(exception);
+                : Describe(exception);
         }
     }
 
-    static async Task<string?> AlarmsAsync(MemberClient member, CancellationToken patience)
+    static async Task<string?> AlarmsAsync(MemberClient member, CancellationToken deadline)
     {
         try
         {
             var answer = await member.AskAsync(
                 (channel, headers) =>
                     new Maintenance.MaintenanceClient(channel)
-                        .AlarmAsync(new(), headers, cancellationToken: patience)
+                        .AlarmAsync(new(), headers, cancellationToken: deadline)
                         .ResponseAsync,
-                patience
+                deadline
             );
             return answer.Alarms.Count == 0
                 ? null
@@ -138,7 +147,7 @@ static class EndpointHealth
     }
 
     /// <summary>What the member has said, or why it could not be asked.</summary>
-    static string WhyNot(Exception exception) =>
+    static string Describe(Exception exception) =>
         exception.InnerException switch
         {
             RpcException { StatusCode: StatusCode.Cancelled or StatusCode.DeadlineExceeded } =>
@@ -149,24 +158,16 @@ static class EndpointHealth
             _ => exception.Message,
         };
 
-    static string Json(IEnumerable<Health> all)
+    static JsonObject ToJson(Health health)
     {
-        using var text = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(text))
+        var json = new JsonObject
         {
-            writer.WriteStartArray();
-            foreach (var (endpoint, took, why) in all)
-            {
-                writer.WriteStartObject();
-                writer.WriteString("endpoint", endpoint);
-                writer.WriteBoolean("health", why is null);
-                writer.WriteString("took", GoDuration.Format(took));
-                if (why is not null)
-                    writer.WriteString("error", why);
-                writer.WriteEndObject();
-            }
-            writer.WriteEndArray();
-        }
-        return Encoding.UTF8.GetString(text.ToArray());
+            ["endpoint"] = health.Endpoint,
+            ["health"] = health.Error is null,
+            ["took"] = GoDuration.Format(health.Took),
+        };
+        if (health.Error is not null)
+            json["error"] = health.Error;
+        return json;
     }
 }

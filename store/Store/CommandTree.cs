@@ -1,0 +1,70 @@
+using System.CommandLine;
+using Store.Server;
+
+namespace Store;
+
+/// <summary>All subcommands of `store`. Parsing, help, completion and the reference derive from this tree.</summary>
+static class CommandTree
+{
+    /// <summary>What git and similar tools call our commands.</summary>
+    static readonly Dictionary<string, string> Synonyms = new(StringComparer.Ordinal)
+    {
+        ["undo"] = "revert",
+        ["log"] = "history",
+        ["changes"] = "history",
+        ["undelete"] = "restore",
+        ["backup"] = "agent",
+        ["repair"] = "salvage",
+    };
+
+    static readonly string[] EtcdctlCommands = (
+        "get put del delete txn watch compaction compact defrag lease lock elect member endpoint alarm auth user role"
+        + " move-leader"
+    ).Split(' ');
+
+    public static Command Create()
+    {
+        var version = new Command("version", "Print the versions.");
+        version.SetAction(_ => Console.WriteLine(ServerVersion.Text));
+        Command[] commands =
+        [
+            version,
+            SnapshotCommand.Create(),
+            AgentCommand.Create(),
+            DebugCommand.Create(),
+            InspectCommand.Create(),
+            MigrateCommand.Create(),
+            RecoverCommand.Create(),
+            SalvageCommand.Create(),
+            CompletionCommand.Create(),
+            CompletionCommand.CreateHandler(),
+        ];
+        // The member's flags are here only for completion: CommandLine parses them, in etcd's syntax.
+        var flags = MemberFlagOptions.Only([.. FlagTable.Documented.Select(flag => flag.Name).Except(["help"])]);
+        var root = new Command("store").With(flags.All);
+        Array.ForEach(commands, root.Add);
+        return root;
+    }
+
+    public static string Usage(Command root) =>
+        $"Usage:\n  {"store [flags]", -20}Start a member.\n"
+        + string.Concat(
+            from command in root.Subcommands
+            where !command.Hidden
+            select $"  store {command.Name, -14}{command.Description!.Split('\n')[0]}\n"
+        );
+
+    /// <summary>Returns the error for a first argument that is neither a flag nor a command.</summary>
+    public static string Unknown(Command root, string word)
+    {
+        if (word is "gateway" or "grpc-proxy")
+            return $"'{word}' is a program of etcd's that stands before members;"
+                + " etcd's own works with the store's, too";
+        if (EtcdctlCommands.Contains(word))
+            return $"'{word}' is a command of etcdctl, which works here, too: etcdctl {word}";
+        var names = root.Subcommands.Where(command => !command.Hidden).Select(command => command.Name);
+        return (Synonyms.GetValueOrDefault(word) ?? Spelling.Nearest(word, names, editsMax: 2)) is { } meant
+            ? $"there is no command '{word}'; did you mean {meant}?"
+            : $"'{word}' is not a valid flag; see --help";
+    }
+}

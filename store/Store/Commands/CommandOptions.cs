@@ -1,0 +1,89 @@
+using System.CommandLine;
+using System.CommandLine.Completions;
+using System.Globalization;
+using Store.Protocol;
+using Store.Server;
+
+namespace Store;
+
+/// <summary>Declares options, and reads their values in the syntax of the member's flags.</summary>
+/// <remarks>
+/// Values are declared as text, so that the help shows a default as users type it: 2s, not 00:00:02. The readers return
+/// null for an option that has neither a value nor a default, and throw <see cref="ConfigurationException"/>.
+/// </remarks>
+static class CommandOptions
+{
+    /// <summary>etcdutl's output formats.</summary>
+    public static readonly Option<string> WriteOut = new("--write-out", "-w")
+    {
+        Description = "Output format; simple by default.",
+        Recursive = true,
+        CompletionSources = { _ => Formats.Select(format => new CompletionItem(format)) },
+    };
+
+    static string[] Formats => ["simple", "table", "json", "fields"];
+
+    public static Option<string> Value(string name, string valueName, string description, object? orElse = null) =>
+        new(name)
+        {
+            HelpName = valueName,
+            Description = description,
+            DefaultValueFactory = orElse switch
+            {
+                null => null,
+                TimeSpan duration => _ => GoDuration.Format(duration),
+                _ => _ => Convert.ToString(orElse, CultureInfo.InvariantCulture)!,
+            },
+        };
+
+    public static Option<bool> Switch(string name, string description) => new(name) { Description = description };
+
+    /// <summary>An empty path usually comes from an unset shell variable, and would select the default.</summary>
+    public static T NonEmpty<T>(this T option)
+        where T : Option
+    {
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens.Any(token => token.Value.Length == 0))
+                result.AddError($"{option.Name} needs a value");
+        });
+        return option;
+    }
+
+    public static Command With(this Command command, IEnumerable<Option> options)
+    {
+        foreach (var option in options)
+            command.Add(option);
+        return command;
+    }
+
+    /// <summary>Returns whether the user gave the option. A switch that is set to false does not count.</summary>
+    public static bool Has(this ParseResult parsed, Option option) =>
+        option is Option<bool> flag ? parsed.GetValue(flag) : parsed.GetResult(option) is { Implicit: false };
+
+    public static string Format(this ParseResult parsed) =>
+        (parsed.GetValue(WriteOut) ?? "simple") is var format && Formats.Contains(format)
+            ? format
+            : throw Invalid(WriteOut, $"one of {string.Join(", ", Formats)}", format);
+
+    public static long? Number(this ParseResult parsed, Option<string> option) =>
+        parsed.GetValue(option) is not { } text ? null
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
+        : throw Invalid(option, "a whole number from 0 on", text);
+
+    public static TimeSpan? Duration(this ParseResult parsed, Option<string> option) =>
+        parsed.GetValue(option) is not { } text ? null
+        : GoDuration.Parse(text) is { Ticks: >= 0 } duration ? duration
+        : throw Invalid(option, "a duration such as 500ms, 5s or 1h30m", text);
+
+    public static Uri? Url(this ParseResult parsed, Option<string> option) =>
+        parsed.GetValue(option) is { } text ? ParseUrl(option, text) : null;
+
+    public static Uri ParseUrl(Option option, string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
+            ? url
+            : throw Invalid(option, "a URL such as https://HOST:PORT", text);
+
+    static ConfigurationException Invalid(Option option, string expected, string text) =>
+        new($"{option.Name} must be {expected}, not '{text}'");
+}
