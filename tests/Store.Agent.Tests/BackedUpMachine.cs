@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Time.Testing;
 using Store.State;
 using Store.State.Tests;
+using Store.Tls;
 
 namespace Store.Agent.Tests;
 
@@ -97,7 +98,7 @@ sealed class BackedUpMachine : IDisposable
             Parts = [],
             Version = "test",
         };
-        return await Writer.WriteAsync(draft, image.ReadAsync(), Pace.None, cancellationToken);
+        return await Writer.WriteAsync(draft, image.ReadAsync(), TokenBucket.Unlimited, cancellationToken);
     }
 
     /// <summary>One run of deltas that waits for it; false when there is none.</summary>
@@ -112,7 +113,7 @@ sealed class BackedUpMachine : IDisposable
         await new BackupMerger(Catalog, reader, Writer, Scratch, "test").RunAsync(
             run,
             BackupName.NewId(Now, ids++),
-            Pace.None,
+            TokenBucket.Unlimited,
             cancellationToken
         );
         return true;

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Store.Protocol.Backup;
 using Store.Storage;
+using Store.Tls;
 
 namespace Store.Agent;
 
@@ -94,10 +95,10 @@ public sealed class BackupCreator(
         CancellationToken cancellationToken
     )
     {
-        var pace = new Pace(bytesPerSecond, time);
+        var throttle = TokenBucket.ForBytes(bytesPerSecond, burst: TimeSpan.FromSeconds(1), time);
         using var file = new ScratchFile(scratch, draft.Id + ".copy", draft.PlainBytes);
-        await SaveAsync(copy, file.Path, pace, cancellationToken);
-        return await writer.WriteAsync(draft, PiecesOf(file.Path, cancellationToken), pace, cancellationToken);
+        await SaveAsync(copy, file.Path, throttle, cancellationToken);
+        return await writer.WriteAsync(draft, PiecesOf(file.Path, cancellationToken), throttle, cancellationToken);
     }
 
     /// <summary>A full one, and the first of its history.</summary>
@@ -133,7 +134,7 @@ public sealed class BackupCreator(
         };
     }
 
-    static async Task SaveAsync(MemberCopy copy, string path, Pace pace, CancellationToken cancellationToken)
+    static async Task SaveAsync(MemberCopy copy, string path, TokenBucket throttle, CancellationToken cancellationToken)
     {
         try
         {
@@ -141,7 +142,7 @@ public sealed class BackupCreator(
             await foreach (var blob in copy.ReadAsync(cancellationToken))
             {
                 await file.WriteAsync(blob, cancellationToken);
-                await pace.PassAsync(blob.Length, cancellationToken);
+                await throttle.WaitAsync(blob.Length, cancellationToken);
             }
         }
         catch (IOException e)

@@ -1,3 +1,5 @@
+using Store.Tls;
+
 namespace Store.Agent;
 
 /// <summary>Makes one delta of many, and removes these: first the new one is published, then the old ones lose their
@@ -11,7 +13,12 @@ sealed class BackupMerger(
 )
 {
     /// <param name="run">As <see cref="MergePolicy.Next"/> gives it.</param>
-    public async Task<Manifest> RunAsync(MergeBatch run, string id, Pace pace, CancellationToken cancellationToken)
+    public async Task<Manifest> RunAsync(
+        MergeBatch run,
+        string id,
+        TokenBucket throttle,
+        CancellationToken cancellationToken
+    )
     {
         var (deltas, last) = (run.Deltas, run.Deltas[^1]);
         var draft = last with
@@ -26,8 +33,8 @@ sealed class BackupMerger(
         var merged = run.Merged
             ?? (
                 run.IsRewritten
-                    ? await RewriteAsync(deltas, draft, pace, cancellationToken)
-                    : await writer.PackAsync(draft, deltas, pace, cancellationToken)
+                    ? await RewriteAsync(deltas, draft, throttle, cancellationToken)
+                    : await writer.PackAsync(draft, deltas, throttle, cancellationToken)
             );
         foreach (var delta in deltas)
             await catalog.RemoveAsync(delta, cancellationToken);
@@ -37,7 +44,7 @@ sealed class BackupMerger(
     async Task<Manifest> RewriteAsync(
         IReadOnlyList<Manifest> deltas,
         Manifest draft,
-        Pace pace,
+        TokenBucket throttle,
         CancellationToken cancellationToken
     )
     {
@@ -52,7 +59,7 @@ sealed class BackupMerger(
                 PlainBytes = image.Bytes,
             },
             image.ReadAsync(),
-            pace,
+            throttle,
             cancellationToken
         );
     }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Store.Storage;
+using Store.Tls;
 
 namespace Store.Agent;
 
@@ -17,7 +18,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
     public async Task<Manifest> WriteAsync(
         Manifest draft,
         IAsyncEnumerable<ReadOnlyMemory<byte>> content,
-        Pace pace,
+        TokenBucket throttle,
         CancellationToken cancellationToken
     )
     {
@@ -25,12 +26,12 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         var manifest = draft with
         {
             Format = dataKey?.Wrapped is null ? Manifest.PlainFormat : Manifest.WrappedFormat,
-            Parts = await StoreAsync(draft, dataKey, content, pace, cancellationToken),
+            Parts = await StoreAsync(draft, dataKey, content, throttle, cancellationToken),
             Packed = null,
             KeyId = key?.Id,
             DataKeys = dataKey?.Wrapped is { } wrapped ? [wrapped] : null,
         };
-        await VerifyAsync(manifest, dataKey, pace, cancellationToken);
+        await VerifyAsync(manifest, dataKey, throttle, cancellationToken);
         await catalog.PublishAsync(manifest, cancellationToken);
         if (dataKey is not null)
             key!.DataKeys.Remember(dataKey);
@@ -43,7 +44,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
     public async Task<Manifest> PackAsync(
         Manifest draft,
         IReadOnlyList<Manifest> deltas,
-        Pace pace,
+        TokenBucket throttle,
         CancellationToken cancellationToken
     )
     {
@@ -63,7 +64,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
                     cancellationToken
                 );
                 parts.Add(delta.Parts[number]);
-                await pace.PassAsync(stored.Length, cancellationToken);
+                await throttle.WaitAsync(stored.Length, cancellationToken);
             }
         }
 
@@ -77,7 +78,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
             DataKeys = dataKeys.IsEmpty ? null : dataKeys,
         };
         for (var number = 0; number < manifest.Parts.Length; number++)
-            await pace.PassAsync(
+            await throttle.WaitAsync(
                 (await reader.GetAsync(manifest, number, cancellationToken)).Length,
                 cancellationToken
             );
@@ -90,7 +91,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         Manifest draft,
         DataKey? dataKey,
         IAsyncEnumerable<ReadOnlyMemory<byte>> content,
-        Pace pace,
+        TokenBucket throttle,
         CancellationToken cancellationToken
     )
     {
@@ -109,7 +110,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
                 if (encoder.IsFull)
                     await FlushAsync();
             }
-            await pace.PassAsync(piece.Length, cancellationToken);
+            await throttle.WaitAsync(piece.Length, cancellationToken);
         }
 
         if (total != draft.PlainBytes)
@@ -129,7 +130,12 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         }
     }
 
-    async Task VerifyAsync(Manifest manifest, DataKey? dataKey, Pace pace, CancellationToken cancellationToken)
+    async Task VerifyAsync(
+        Manifest manifest,
+        DataKey? dataKey,
+        TokenBucket throttle,
+        CancellationToken cancellationToken
+    )
     {
         using var file = new ScratchFile(scratch, manifest.Id + ".verify", manifest.PlainBytes);
         try
@@ -139,7 +145,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
                 manifest.Contents[0],
                 dataKey,
                 file.Path,
-                pace,
+                throttle,
                 cancellationToken
             );
             var revision = await Task.Run(() => NewestRow(file.Path), cancellationToken);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Store.Tls;
 
 namespace Store.Agent;
 
@@ -25,7 +26,7 @@ sealed class BackupCleanup(AgentOptions options, AgentServices parts, TimeProvid
             var merged = await parts.Merge.RunAsync(
                 run,
                 BackupCreator.NewId(time.GetUtcNow()),
-                new(options.FullRateLimit, time),
+                TokenBucket.ForBytes(options.FullRateLimit, burst: TimeSpan.FromSeconds(1), time),
                 stopping
             );
             AgentLog.Merged(logger, run.Deltas.Count, merged.From, merged.To, merged.StoredBytes);

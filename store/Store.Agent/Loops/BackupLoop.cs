@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Store.Tls;
 
 namespace Store.Agent;
 
@@ -14,7 +15,7 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
     static readonly TimeSpan ListIntervalInTurn = TimeSpan.FromSeconds(30);
     static readonly TimeSpan RankingInterval = TimeSpan.FromSeconds(3);
     static readonly TimeSpan TidyInterval = TimeSpan.FromSeconds(30);
-    static readonly TimeSpan BackOffMax = TimeSpan.FromSeconds(60);
+    static readonly Backoff Retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     /// <summary>A delta that takes longer is very large, or there is no processor time left over.</summary>
     static readonly TimeSpan PromptMax = TimeSpan.FromSeconds(3);
@@ -80,18 +81,11 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
     /// <summary>How long to wait now.</summary>
     TimeSpan Report(BackupException failure, int failures)
     {
-        var wait = BackOff(failures);
+        var wait = Retries.Delay(failures);
         state.Failed(failure, time.GetUtcNow());
         AgentLog.AttemptFailed(logger, failure.Failure.ToString(), failure.Message, wait.TotalSeconds);
         return wait;
     }
-
-    /// <summary>1, 2, 4 s and so on, each up to a quarter longer, so that agents do not come back together.</summary>
-    static TimeSpan BackOff(int failures) =>
-        TimeSpan.FromSeconds(
-            Math.Min(BackOffMax.TotalSeconds, Math.Pow(2, Math.Min(failures, 10)))
-                * (1 + Random.Shared.NextDouble() / 4)
-        );
 
     /// <returns>Whether a delta was taken.</returns>
     async Task<bool> TurnAsync(CancellationToken stopping)

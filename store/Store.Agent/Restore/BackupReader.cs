@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Store.Tls;
 
 namespace Store.Agent;
 
@@ -8,7 +9,14 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
     /// <exception cref="BackupException">Parts are missing or damaged, the key does not open them, or the target cannot
     /// be reached.</exception>
     public Task ReadAsync(Manifest manifest, BackupContent content, string path, CancellationToken cancellationToken) =>
-        ReadAsync(manifest, content, key?.DataKeys.Of(manifest, content), path, Pace.None, cancellationToken);
+        ReadAsync(
+            manifest,
+            content,
+            key?.DataKeys.Of(manifest, content),
+            path,
+            TokenBucket.Unlimited,
+            cancellationToken
+        );
 
     /// <summary>
     /// The public key that backups are encrypted for, whose private key is elsewhere; null where one key does both, or
@@ -33,7 +41,7 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
         BackupContent content,
         DataKey? dataKey,
         string path,
-        Pace pace,
+        TokenBucket throttle,
         CancellationToken cancellationToken
     )
     {
@@ -50,7 +58,7 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
                 foreach (var piece in PartCodec.Decode(stored, dataKey, content.Id, number))
                 {
                     await file.WriteAsync(piece, cancellationToken);
-                    await pace.PassAsync(piece.Length, cancellationToken);
+                    await throttle.WaitAsync(piece.Length, cancellationToken);
                 }
                 if (file.Position - from != manifest.Parts[part].PlainBytes)
                     throw Damaged(BackupName.OfPart(manifest.Folder, manifest.Id, part), "it holds something else");

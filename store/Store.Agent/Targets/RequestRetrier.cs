@@ -1,3 +1,5 @@
+using Store.Tls;
+
 namespace Store.Agent;
 
 /// <summary>
@@ -45,10 +47,7 @@ sealed class RequestRetrier(
                         e
                     );
             }
-            await Task.Delay(
-                firstPause * Math.Pow(2, attempt - 1) * (1 + Random.Shared.NextDouble() / 4),
-                cancellationToken
-            );
+            await Task.Delay(new Backoff(firstPause, TimeSpan.MaxValue).Delay(attempt - 1), cancellationToken);
         }
     }
 

@@ -5,6 +5,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
+using Store.Tls;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -241,12 +242,12 @@ public sealed class CrowdingTests
         await using var store = await GuardedStore.StartAsync();
         var name = new string('\n', 1_000_000);
         var start = Stopwatch.GetTimestamp();
-        for (var i = 0; i < 2 * LineRate.LinesMax; i++)
+        for (var i = 0; i < 2 * TokenBucket.LogBurst; i++)
             await Assert.ThrowsAsync<RpcException>(() => store.LogInAsync(i == 0 ? name : "nobody", "wrong"));
         Assert.Equal(0, await store.Process.StopAsync(Token));
         Assert.InRange(store.Process.Output.Length, 1, 100_000);
         // A machine that takes minutes for this may write more.
-        var linesMax = LineRate.LinesMax + (int)(Stopwatch.GetElapsedTime(start) / LineRate.Period) + 1;
+        var linesMax = TokenBucket.LogBurst + (int)Stopwatch.GetElapsedTime(start).TotalSeconds + 1;
         Assert.InRange(store.Process.Output.Split("invalid authentication").Length - 1, 1, linesMax);
     }
 

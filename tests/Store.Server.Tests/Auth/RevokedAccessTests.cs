@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.V3electionpb;
+using Store.Tls;
 using Xunit;
 using static Store.Server.Tests.GuardedStore;
 using LockClient = Store.Protocol.V3lockpb.Lock.LockClient;
@@ -144,7 +145,7 @@ public sealed class RevokedAccessTests
         });
         Assert.All(Of("", "Txn"), line => Assert.InRange(line.GetRawText().Length, 1, 2_000));
         Assert.NotEqual(0, Suppressed());
-        Assert.InRange(Of("bob", "Put").Count, LineRate.LinesMax, calls);
+        Assert.InRange(Of("bob", "Put").Count, TokenBucket.LogBurst, calls);
         Assert.Equal(calls, Of("alice", "Put").Count);
         var largest = Of("root", "Txn")[0];
         Assert.InRange(largest.GetRawText().Length, 1, 64 << 10);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
+using Store.Tls;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -11,14 +12,10 @@ public sealed class FailedRequestsTests
     {
         var (logger, start) = (new CountingLogger(), Stopwatch.GetTimestamp());
 
-        for (var i = 0; i < 10 * LineRate.LinesMax; i++)
+        for (var i = 0; i < 10 * TokenBucket.LogBurst; i++)
             FailedRequests.StatusOf(new InvalidOperationException(), "Put", loop: null!, logger);
 
-        Assert.InRange(
-            logger.Lines,
-            1,
-            LineRate.LinesMax + (int)(Stopwatch.GetElapsedTime(start) / LineRate.Period) + 1
-        );
+        Assert.InRange(logger.Lines, 1, TokenBucket.LogBurst + (int)Stopwatch.GetElapsedTime(start).TotalSeconds + 1);
     }
 
     sealed class CountingLogger : ILogger

@@ -6,6 +6,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Store.Tls;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -19,21 +20,21 @@ public sealed class StrangersTests
     public void So_many_lines_are_said_and_a_second_later_how_many_were_not()
     {
         var time = new FakeTimeProvider();
-        var rate = new LineRate(time);
-        for (var n = 0; n < LineRate.LinesMax; n++)
-            Assert.Equal((true, 0), (rate.MaySay(out var none), none));
+        var rate = TokenBucket.ForLogLines(time);
+        for (var n = 0; n < TokenBucket.LogBurst; n++)
+            Assert.Equal((true, 0), (rate.TryAcquire(out var none), none));
         for (var n = 0; n < 940; n++)
-            Assert.False(rate.MaySay(out _));
-        time.Advance(LineRate.Period);
-        Assert.Equal((true, 940), (rate.MaySay(out var unsaid), unsaid));
-        Assert.False(rate.MaySay(out _));
+            Assert.False(rate.TryAcquire());
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal((true, 940), (rate.TryAcquire(out var suppressed), suppressed));
+        Assert.False(rate.TryAcquire());
     }
 
     [Fact]
     public async Task Abandoned_handshakes_are_said_for_a_while_and_then_counted()
     {
         await using var store = await StoreUnderTest.StartAsync(Token, "--auto-tls");
-        for (var n = 0; n < LineRate.LinesMax + 300; n++)
+        for (var n = 0; n < TokenBucket.LogBurst + 300; n++)
         {
             using var client = new TcpClient();
             await client.ConnectAsync("127.0.0.1", store.ClientPort, Token);
@@ -43,9 +44,9 @@ public sealed class StrangersTests
                 continue;
         }
 
-        await TlsClientTests.Until(() => Abandoned(store) >= LineRate.LinesMax);
+        await TlsClientTests.Until(() => Abandoned(store) >= TokenBucket.LogBurst);
         // And one for each second that this took.
-        Assert.InRange(Abandoned(store), LineRate.LinesMax, LineRate.LinesMax + 200);
+        Assert.InRange(Abandoned(store), TokenBucket.LogBurst, TokenBucket.LogBurst + 200);
 
         static int Abandoned(StoreUnderTest store) =>
             store
@@ -72,7 +73,7 @@ public sealed class StrangersTests
         var logger = new EtcdLoggerProvider([LogOutput.To(log)], new(), TimeProvider.System).CreateLogger("Store");
         await using var cluster = await NodeCluster.StartAsync(1, logger: logger);
         var start = Stopwatch.GetTimestamp();
-        for (var id = 1UL; id <= 3 * LineRate.LinesMax; id++)
+        for (var id = 1UL; id <= 3 * TokenBucket.LogBurst; id++)
         {
             var stranger = new PeerDialer(id, new(id), [], new(null, from: null, NullLogger.Instance));
             var (_, answer) = await stranger.DialAsync(cluster.Url(0), new(id), PeerChannel.Messages, Token);
@@ -80,9 +81,9 @@ public sealed class StrangersTests
         }
 
         await cluster.StopAsync(0);
-        var linesMax = LineRate.LinesMax + (int)(Stopwatch.GetElapsedTime(start) / LineRate.Period) + 1;
+        var linesMax = TokenBucket.LogBurst + (int)Stopwatch.GetElapsedTime(start).TotalSeconds + 1;
         var refusals = Encoding.UTF8.GetString(log.ToArray()).Split("refused a peer's connection").Length - 1;
-        Assert.InRange(refusals, LineRate.LinesMax, linesMax);
+        Assert.InRange(refusals, TokenBucket.LogBurst, linesMax);
     }
 
     /// <summary>The reason stands in the frame that closes the socket, which has room for 123 bytes.</summary>

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.State;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -29,7 +30,7 @@ sealed class AuthService(
     /// <summary>In base64. bcrypt's have 60 bytes.</summary>
     const int HashTextMax = 1_000;
 
-    readonly LineRate refusals = new(TimeProvider.System);
+    readonly TokenBucket refusals = TokenBucket.ForLogLines(TimeProvider.System);
 
     public IEnumerable<UnaryMethod> Methods =>
         [
@@ -96,12 +97,12 @@ sealed class AuthService(
                 return StoreError.AuthNotEnabled;
             if (await CheckPasswordAsync(auth, request, call) is not StoreError.None and var wrong)
             {
-                if (refusals.MaySay(out var unsaid))
+                if (refusals.TryAcquire(out var suppressed))
                     Log.LoginRefused(
                         logger,
                         AuditLineLimits.Unauthorized.Shorten(request.Name),
                         StatusMapping.ToStatus(wrong).Detail,
-                        unsaid
+                        suppressed
                     );
                 return wrong;
             }

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using Store.Protocol.Etcdserverpb;
 using Store.State;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -18,7 +19,7 @@ sealed class HealthChecks
     readonly TimeSpan timeout;
 
     /// <summary>Anybody may ask, and as often as they like.</summary>
-    readonly LineRate failures = new(TimeProvider.System);
+    readonly TokenBucket failures = TokenBucket.ForLogLines(TimeProvider.System);
     readonly Check[] live,
         ready;
 
@@ -91,8 +92,8 @@ sealed class HealthChecks
             var name = alarm.Alarm.ToString().ToUpperInvariant();
             if (excluded.Contains(name))
                 continue;
-            if (failures.MaySay(out var unsaid))
-                Log.HealthWithAlarm(logger, MaintenanceService.TextOf(alarm), unsaid);
+            if (failures.TryAcquire(out var suppressed))
+                Log.HealthWithAlarm(logger, MaintenanceService.TextOf(alarm), suppressed);
             return "ALARM " + name;
         }
 
@@ -103,8 +104,8 @@ sealed class HealthChecks
     {
         if (serializable || loop.ExpectsLeader)
             return null;
-        if (failures.MaySay(out var unsaid))
-            Log.HealthWithoutLeader(logger, unsaid);
+        if (failures.TryAcquire(out var suppressed))
+            Log.HealthWithoutLeader(logger, suppressed);
         return "RAFT NO LEADER";
     }
 
@@ -113,8 +114,8 @@ sealed class HealthChecks
         var problem = serializable ? SerializableProblem() : await LinearizableProblemAsync(cancellationToken);
         if (problem is null)
             return null;
-        if (failures.MaySay(out var unsaid))
-            Log.HealthWithoutReads(logger, problem, unsaid);
+        if (failures.TryAcquire(out var suppressed))
+            Log.HealthWithoutReads(logger, problem, suppressed);
         return "RANGE ERROR:" + problem;
     }
 
@@ -149,8 +150,14 @@ sealed class HealthChecks
         }
 
         var details = string.Concat(lines.Select(l => l + "\n"));
-        if (!healthy && failures.MaySay(out var unsaid))
-            Log.HealthCheckFailed(logger, http.Request.Path, details, StatusCodes.Status503ServiceUnavailable, unsaid);
+        if (!healthy && failures.TryAcquire(out var suppressed))
+            Log.HealthCheckFailed(
+                logger,
+                http.Request.Path,
+                details,
+                StatusCodes.Status503ServiceUnavailable,
+                suppressed
+            );
         var verbose = http.Request.Query.ContainsKey("verbose");
         await AnswerAsync(
             http,

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Store.Protocol.Backup;
 using Store.State;
 using Store.Storage;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -95,16 +96,25 @@ public sealed class BackupService(
         bytesPerSecond <= 0
             ? Task.Run(() => BoltImage.Measure(buckets, ended, flow.SnapshotBufferBytes), ended)
             : Task.Factory.StartNew(
-                () =>
-                    BoltImage.Measure(
-                        new ReadingPace(bytesPerSecond, time, ended).Hold(buckets),
-                        ended,
-                        flow.SnapshotBufferBytes
-                    ),
+                () => BoltImage.Measure(Throttle(buckets, bytesPerSecond, ended), ended, flow.SnapshotBufferBytes),
                 ended,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default
             );
+
+    /// <summary>A scan at full speed would occupy a CPU and cause a garbage collection every few
+    /// milliseconds.</summary>
+    BackendBucket[] Throttle(IReadOnlyList<BackendBucket> buckets, long bytesPerSecond, CancellationToken ended)
+    {
+        var throttle = TokenBucket.ForBytes(bytesPerSecond, burst: TimeSpan.FromMilliseconds(20), time);
+        return [.. buckets.Select(bucket => bucket with { Pairs = bucket.Pairs.Select(Pass) })];
+
+        BackendPair Pass(BackendPair pair)
+        {
+            throttle.Wait(pair.Key.Length + pair.Value.Length, ended);
+            return pair;
+        }
+    }
 
     static StoreError Refusal(StateView view, Revision after) =>
         after > view.Revision ? StoreError.FutureRevision

@@ -18,7 +18,7 @@ static partial class Log
     ) => logger.Log(level, new EventId(0, name), fields, null, (_, _) => message);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "invalid authentication was requested")]
-    public static partial void LoginRefused(ILogger logger, string user, string error, int unsaid);
+    public static partial void LoginRefused(ILogger logger, string user, string error, int suppressed);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
@@ -104,7 +104,7 @@ static partial class Log
     );
 
     [LoggerMessage(Level = LogLevel.Error, Message = "a request failed unexpectedly")]
-    public static partial void RequestFailed(ILogger logger, string method, int unsaid, Exception exception);
+    public static partial void RequestFailed(ILogger logger, string method, int suppressed, Exception exception);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Health check error")]
     public static partial void HealthCheckFailed(
@@ -112,17 +112,17 @@ static partial class Log
         string path,
         string reason,
         int statusCode,
-        int unsaid
+        int suppressed
     );
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "serving /health false; no leader")]
-    public static partial void HealthWithoutLeader(ILogger logger, int unsaid);
+    public static partial void HealthWithoutLeader(ILogger logger, int suppressed);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "serving /health false due to an alarm")]
-    public static partial void HealthWithAlarm(ILogger logger, string alarm, int unsaid);
+    public static partial void HealthWithAlarm(ILogger logger, string alarm, int suppressed);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "serving /health false; Range fails")]
-    public static partial void HealthWithoutReads(ILogger logger, string error, int unsaid);
+    public static partial void HealthWithoutReads(ILogger logger, string error, int suppressed);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "skipped leadership transfer; local server is not leader")]
     public static partial void TransferNotLeading(ILogger logger, string localMemberId, string currentLeaderMemberId);

@@ -23,20 +23,32 @@ static partial class TlsLog
         string remoteAddr,
         string serverName,
         string error,
-        int unsaid
+        int suppressed
     )
     {
         if (side == "client")
-            ClientRejected(logger, remoteAddr, serverName, error, unsaid);
+            ClientRejected(logger, remoteAddr, serverName, error, suppressed);
         else
-            PeerRejected(logger, remoteAddr, serverName, error, unsaid);
+            PeerRejected(logger, remoteAddr, serverName, error, suppressed);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "rejected connection on client endpoint")]
-    static partial void ClientRejected(ILogger logger, string remoteAddr, string serverName, string error, int unsaid);
+    static partial void ClientRejected(
+        ILogger logger,
+        string remoteAddr,
+        string serverName,
+        string error,
+        int suppressed
+    );
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "rejected connection on peer endpoint")]
-    static partial void PeerRejected(ILogger logger, string remoteAddr, string serverName, string error, int unsaid);
+    static partial void PeerRejected(
+        ILogger logger,
+        string remoteAddr,
+        string serverName,
+        string error,
+        int suppressed
+    );
 
     [LoggerMessage(Level = LogLevel.Information, Message = "a TLS handshake did not come to an end")]
     public static partial void HandshakeUnfinished(
@@ -45,7 +57,7 @@ static partial class TlsLog
         string remoteAddr,
         long tookMs,
         string reason,
-        int unsaid
+        int suppressed
     );
 
     [LoggerMessage(Level = LogLevel.Information, Message = "serving client traffic securely")]

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -48,7 +49,7 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
     readonly Queue<IPAddress> rotation = new();
     readonly HashSet<IPAddress> inRotation = [];
     readonly LinkedList<ConnectionSlot> sweep = [];
-    readonly LinePause warnings = new(time, TimeSpan.FromSeconds(30));
+    readonly TokenBucket warnings = TokenBucket.OncePer(TimeSpan.FromSeconds(30), time);
     long openBytes;
     long accepted;
     TimeSpan paused;
@@ -257,7 +258,7 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
 
     void Warn()
     {
-        if (!warnings.MaySay())
+        if (!warnings.TryAcquire())
             return;
         var busiest = (open.Count > pending.Count ? open : pending).Largest?.First!.Value.Source;
         ConnectionLog.ConnectionLimitReached(logger, open.Count, pending.Count, bytesMax, descriptorsMax, $"{busiest}");

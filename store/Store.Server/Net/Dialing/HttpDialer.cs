@@ -199,7 +199,7 @@ sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger
     void Rejected(Uri url, string reason)
     {
         if (IsNews(url, reason))
-            TlsLog.ConnectionRejected(logger, "peer", url.Authority, "", reason, unsaid: 0);
+            TlsLog.ConnectionRejected(logger, "peer", url.Authority, "", reason, suppressed: 0);
     }
 
     string RefusedBy(Uri url, string reason)

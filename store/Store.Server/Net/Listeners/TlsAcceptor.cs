@@ -19,8 +19,8 @@ namespace Store.Server;
 /// <param name="side">"client" or "peer", for the log.</param>
 sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger logger)
 {
-    readonly LineRate rejections = new(TimeProvider.System);
-    readonly LineRate abandonments = new(TimeProvider.System);
+    readonly TokenBucket rejections = TokenBucket.ForLogLines(TimeProvider.System);
+    readonly TokenBucket abandonments = TokenBucket.ForLogLines(TimeProvider.System);
 
     /// <summary>Everything that is added to the listener afterwards sees the inside. ALPN offers what the listener's
     /// protocols say.</summary>
@@ -127,7 +127,7 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
         var address = connection.RemoteEndPoint?.ToString() ?? "";
         if (handshake.Refusal is { } refusal)
         {
-            if (rejections.MaySay(out var rejected))
+            if (rejections.TryAcquire(out var rejected))
                 TlsLog.ConnectionRejected(
                     logger,
                     side,
@@ -140,7 +140,7 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
         }
 
         var took = Stopwatch.GetElapsedTime(started);
-        if (!abandonments.MaySay(out var abandoned))
+        if (!abandonments.TryAcquire(out var abandoned))
             return;
         TlsLog.HandshakeUnfinished(
             logger,

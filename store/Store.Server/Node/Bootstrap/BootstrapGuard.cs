@@ -66,13 +66,13 @@ sealed class BootstrapGuard(
     {
         try
         {
-            var (backOff, since) = (new BackOff(), network.Time.GetTimestamp());
+            var (retries, since) = (0, network.Time.GetTimestamp());
             for (
                 var attempt = 0;
                 !isOver && network.Time.GetElapsedTime(since) < Patience && !await HasAnsweredAsync(peer, attempt);
                 attempt++
             )
-                await Task.Delay(backOff.Next(), network.Time, stopping);
+                await Task.Delay(PeerDialer.Redials.Delay(retries++), network.Time, stopping);
             Release(peer);
         }
         catch (Exception e)

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
 using Store.State;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -13,7 +14,7 @@ sealed partial class MemberClock(TimeProvider time, Func<TimeSpan> sinceBoot, IL
     /// restarts.</summary>
     static readonly ulong BootId = ReadBootId();
 
-    readonly LineRate steps = new(time);
+    readonly TokenBucket steps = TokenBucket.ForLogLines(time);
     long? differenceMs;
 
     /// <summary>May be called on any thread.</summary>
@@ -25,7 +26,7 @@ sealed partial class MemberClock(TimeProvider time, Func<TimeSpan> sinceBoot, IL
     {
         var reading = Read();
         var difference = reading.WallMs - reading.MonotonicMs;
-        if (difference - differenceMs is { } step && Math.Abs(step) > Timeline.ToleranceMs && steps.MaySay(out _))
+        if (difference - differenceMs is { } step && Math.Abs(step) > Timeline.ToleranceMs && steps.TryAcquire())
             ClockStepped(logger, step / 1_000);
         differenceMs = difference;
         return reading;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Store.Raft;
 using Store.Storage;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -28,10 +29,11 @@ sealed class Scrubber(
     static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(30);
     static readonly TimeSpan ApplyPollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Timers cannot keep shorter pauses.</summary>
-    static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
-
-    TimeSpan owed;
+    readonly TokenBucket throttle = TokenBucket.ForBytes(
+        options.ScrubBytesPerSecond,
+        TimeSpan.FromMilliseconds(20),
+        time
+    );
 
     /// <summary>Runs on a thread of its own until the member stops.</summary>
     public Task RunAsync() =>
@@ -48,7 +50,7 @@ sealed class Scrubber(
     {
         try
         {
-            var reader = new ScrubReader(Pace);
+            var reader = new ScrubReader(Throttle);
             Sleep(options.ScrubInterval < FirstPassDelay ? options.ScrubInterval : FirstPassDelay);
             while (true)
             {
@@ -160,15 +162,10 @@ sealed class Scrubber(
     T OnWriter<T>(Func<WriteAheadLog, T> operation) =>
         writer.RunAsync(operation).WaitAsync(stopping).GetAwaiter().GetResult();
 
-    void Pace(int bytes)
+    void Throttle(int bytes)
     {
-        stopping.ThrowIfCancellationRequested();
         StoreMetrics.ScrubbedBytes.Add(bytes);
-        owed += TimeSpan.FromSeconds((double)bytes / options.ScrubBytesPerSecond);
-        if (owed < PauseMin)
-            return;
-        Sleep(owed);
-        owed = TimeSpan.Zero;
+        throttle.Wait(bytes, stopping);
     }
 
     void Sleep(TimeSpan duration) => Task.Delay(duration, time, stopping).GetAwaiter().GetResult();

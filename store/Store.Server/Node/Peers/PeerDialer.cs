@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using Store.Raft;
 using Store.State;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -17,6 +18,10 @@ sealed record DialResult(Stream? Stream, HandshakeResponse Answer)
 /// <summary>Opens connections to other members and introduces this one. The caller retries.</summary>
 sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownPeerUrls, HttpDialer tls)
 {
+    /// <summary>20 ms to 3 s on average. A restarted member connects to its peers, which then redial at once (see
+    /// <see cref="PeerLink.Wake"/>), so the long delays only matter after a network partition.</summary>
+    public static readonly Backoff Redials = new(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(1.5), Jitter: 2);
+
     public static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>For reading frames from a dialed connection.</summary>
@@ -107,25 +112,4 @@ sealed class NotUpgradedException(Uri url, HttpStatusCode status)
             ? "the proxy cannot reach the member behind it"
             : $"if it is a proxy, configure it to pass WebSocket upgrades for {PeerHandshake.Path} (HTTP/1.1 with the"
                 + " Upgrade and Connection headers) or to forward TCP; otherwise correct the peer URL";
-}
-
-/// <summary>
-/// Pauses between attempts: doubling from 20 ms to 3 s, each cut or stretched by up to half so that members do not
-/// knock in step. Whoever comes back dials the others by itself, and is dialled at once then
-/// (<see cref="PeerLink.Wake"/>): long pauses only cost time where a network was cut and neither side has ended.
-/// </summary>
-struct BackOff
-{
-    const double FirstMilliseconds = 20;
-    const double LongestMilliseconds = 3_000;
-
-    int attempts;
-
-    public void Reset() => attempts = 0;
-
-    public TimeSpan Next()
-    {
-        var pause = Math.Min(LongestMilliseconds, FirstMilliseconds * Math.Pow(2, attempts++));
-        return TimeSpan.FromMilliseconds(pause * (0.5 + Random.Shared.NextDouble()));
-    }
 }

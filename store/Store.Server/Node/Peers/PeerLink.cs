@@ -133,19 +133,19 @@ sealed class PeerLink : IAsyncDisposable
 
     async Task KeepDialedAsync()
     {
-        var backOff = new BackOff();
+        var retries = 0;
         for (var attempt = 0; !Stopping.IsCancellationRequested; attempt++)
         {
             var urls = Urls;
             if (await DialAndServeAsync(urls[attempt % urls.Count]) > Settled)
-                backOff.Reset();
+                retries = 0;
             var heard = Volatile.Read(ref woken).Task;
             await heard
-                .WaitAsync(backOff.Next(), network.Time, Stopping)
+                .WaitAsync(PeerDialer.Redials.Delay(retries++), network.Time, Stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             // A starting member dials shortly before it listens, so the next attempts must follow quickly.
             if (heard.IsCompleted)
-                backOff.Reset();
+                retries = 0;
             Volatile.Write(ref woken, NewWake());
         }
     }

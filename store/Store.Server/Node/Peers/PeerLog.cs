@@ -18,13 +18,13 @@ static partial class PeerLog
         Message = "a peer says what no member would say, and is not heard: it may be taken over, or somebody else"
             + " speaks in its name; look at that member, and at who reaches the peer port"
     )]
-    public static partial void PeerMessageRejected(ILogger logger, string peer, string reason, int unsaid);
+    public static partial void PeerMessageRejected(ILogger logger, string peer, string reason, int suppressed);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "peer refused the connection")]
     public static partial void PeerRefused(ILogger logger, string peer, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "refused a peer's connection")]
-    public static partial void PeerTurnedAway(ILogger logger, string peer, string reason, int unsaid);
+    public static partial void PeerTurnedAway(ILogger logger, string peer, string reason, int suppressed);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "established TCP streaming connection with remote peer")]
     public static partial void StreamEstablished(

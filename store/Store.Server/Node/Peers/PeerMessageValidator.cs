@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Store.Raft;
 using Store.State;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -10,7 +11,7 @@ namespace Store.Server;
 /// </summary>
 sealed class PeerMessageValidator(TimeProvider time, ILogger logger)
 {
-    readonly LineRate lines = new(time);
+    readonly TokenBucket lines = TokenBucket.ForLogLines(time);
 
     /// <summary>--max-txn-ops: what other members forward is held to the same rules as what clients ask for.</summary>
     public int TxnOperationsMax { get; init; } = 128;
@@ -19,8 +20,8 @@ sealed class PeerMessageValidator(TimeProvider time, ILogger logger)
     public void Reject(NodeId from, string reason)
     {
         StoreMetrics.PeerMessagesRefused.Add();
-        if (lines.MaySay(out var unsaid))
-            PeerLog.PeerMessageRejected(logger, from.ToString(), reason, unsaid);
+        if (lines.TryAcquire(out var suppressed))
+            PeerLog.PeerMessageRejected(logger, from.ToString(), reason, suppressed);
     }
 
     /// <summary>Null for a frame that carries no Raft message.</summary>

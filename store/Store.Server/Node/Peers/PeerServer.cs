@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Store.Raft;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -18,7 +19,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
 
     readonly Lock gate = new();
     readonly HashSet<(NodeId From, PeerChannel Channel, string Reason)> refusalsLogged = [];
-    readonly LineRate refusals = new(TimeProvider.System);
+    readonly TokenBucket refusals = TokenBucket.ForLogLines(TimeProvider.System);
 
     /// <summary>Whether the exception is a normal way for a peer connection to end.</summary>
     public static bool EndsConnection(Exception exception) =>
@@ -117,7 +118,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             HandshakeResult.FormerCluster => $"it {PeerNetwork.FormerData}",
             _ => "it speaks another version of the peer protocol",
         };
-        int unsaid;
+        int suppressed;
         lock (gate)
         {
             // Strangers can make up ids: the memory of whom was told what is bounded, and so are the lines.
@@ -126,13 +127,13 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             var refused = (hello.From, hello.Channel, reason);
             if (!refusalsLogged.Add(refused))
                 return;
-            if (!refusals.MaySay(out unsaid))
+            if (!refusals.TryAcquire(out suppressed))
             {
                 // A member of ours comes again, and is told of then.
                 refusalsLogged.Remove(refused);
                 return;
             }
         }
-        PeerLog.PeerTurnedAway(logger, hello.From.ToString(), reason, unsaid);
+        PeerLog.PeerTurnedAway(logger, hello.From.ToString(), reason, suppressed);
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Store.Raft;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -44,10 +45,10 @@ sealed class PeerStatusLogger(NodeId self, TimeProvider time, ILogger logger)
     /// <summary>An attempt to connect has failed.</summary>
     public void Unreachable(NodeId id, string error)
     {
-        var outage = outages.GetOrAdd(id, _ => new(time.GetTimestamp(), new(time, ProbePause)));
-        if (time.GetElapsedTime(outage.Since) >= ProbePatience && outage.Probes.MaySay())
+        var outage = outages.GetOrAdd(id, _ => new(time.GetTimestamp(), TokenBucket.OncePer(ProbePause, time)));
+        if (time.GetElapsedTime(outage.Since) >= ProbePatience && outage.Probes.TryAcquire())
             PeerLog.PeerUnhealthy(logger, "ROUND_TRIPPER_RAFT_MESSAGE", id.ToString(), "0s", error);
     }
 
-    sealed record Outage(long Since, LinePause Probes);
+    sealed record Outage(long Since, TokenBucket Probes);
 }

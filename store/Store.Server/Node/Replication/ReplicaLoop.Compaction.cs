@@ -5,7 +5,7 @@ namespace Store.Server;
 /// <content>Deletes what compaction has given up, in small steps between turns.</content>
 public sealed partial class ReplicaLoop
 {
-    readonly CompactionPace compactionPace = new();
+    readonly CompactionBatchSizer compactionBatches = new();
     bool compactionLeft = true;
     long? compactionSince;
 
@@ -22,7 +22,7 @@ public sealed partial class ReplicaLoop
         var (began, enough) = (time.GetTimestamp(), replica.State.CompactionVisits + 2 * written);
         do
         {
-            compactionLeft = CompactSome(compactionPace.Rows(busy));
+            compactionLeft = CompactSome(compactionBatches.Rows(busy));
         } while (compactionLeft && replica.State.CompactionVisits < enough && time.GetElapsedTime(began) < TurnMax);
     }
 
@@ -36,7 +36,7 @@ public sealed partial class ReplicaLoop
         var step = time.GetElapsedTime(began);
         // The last step ends before it has looked at so many rows.
         if (isLeft)
-            compactionPace.Took(rows, step);
+            compactionBatches.Took(rows, step);
         StoreMetrics.CompactionPauseMilliseconds.Record(step.TotalMilliseconds);
         StoreMetrics.CompactedKeys.Set(replica.State.CompactedRows);
         if (replica.State.IsCompacting)

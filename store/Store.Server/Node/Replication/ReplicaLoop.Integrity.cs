@@ -147,7 +147,7 @@ public sealed partial class ReplicaLoop
             return;
         }
         replica.ReportSnapshot(to, LogIndex.Zero, delivered: false);
-        if (replica.Condition == StateCondition.Healthy && !replica.State.IsCorrupt && withheld.MaySay())
+        if (replica.Condition == StateCondition.Healthy && !replica.State.IsCorrupt && withheld.TryAcquire())
             ReplicationLog.SnapshotWithheld(logger, to.ToString());
     }
 

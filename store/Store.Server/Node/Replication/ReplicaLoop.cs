@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -33,8 +34,8 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     readonly TickSource ticks;
     readonly LogTimings steps;
     readonly MemberClock clock;
-    readonly LineRate slowApplies;
-    readonly LinePause withheld;
+    readonly TokenBucket slowApplies;
+    readonly TokenBucket withheld;
     readonly RaftStatusLogger news;
     readonly SlowLeaderLogger lateness;
     readonly HeartbeatProxy signs;
@@ -75,8 +76,8 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         ticks = new(time, options.HeartbeatInterval);
         steps = new(time);
         clock = new(time, KernelClocks.SinceBoot, logger);
-        slowApplies = new(time);
-        withheld = new(time, WithheldPause);
+        slowApplies = TokenBucket.ForLogLines(time);
+        withheld = TokenBucket.OncePer(WithheldPause, time);
         lateness = new(time, options, logger);
         news = new(logger);
         view = replica.State.View;
@@ -376,7 +377,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         if (apply > options.SlowApply)
         {
             StoreMetrics.SlowApplies.Add();
-            if (slowApplies.MaySay(out var unsaid))
+            if (slowApplies.TryAcquire(out var suppressed))
                 ReplicationLog.ApplySlow(
                     logger,
                     GoDuration.Format(apply),
@@ -384,7 +385,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
                     "",
                     AppliedText.Of(replica.State.LastApplied),
                     "",
-                    unsaid
+                    suppressed
                 );
         }
         return ended;

@@ -135,7 +135,7 @@ static partial class ReplicationLog
         string prefix,
         string request,
         string response,
-        int unsaid
+        int suppressed
     );
 
     [LoggerMessage(

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Store.State;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -11,9 +12,9 @@ sealed class SlowLeaderLogger(TimeProvider time, NodeOptions options, ILogger lo
 {
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
-    readonly LinePause slowReads = new(time, Pause);
-    readonly LinePause failedReads = new(time, Pause);
-    readonly LinePause heartbeats = new(time, Pause);
+    readonly TokenBucket slowReads = TokenBucket.OncePer(Pause, time);
+    readonly TokenBucket failedReads = TokenBucket.OncePer(Pause, time);
+    readonly TokenBucket heartbeats = TokenBucket.OncePer(Pause, time);
     long retries;
 
     /// <param name="now">How often a round of reads was asked again since the start.</param>
@@ -22,20 +23,20 @@ sealed class SlowLeaderLogger(TimeProvider time, NodeOptions options, ILogger lo
         if (now == retries)
             return;
         retries = now;
-        if (slowReads.MaySay())
+        if (slowReads.TryAcquire())
             ReplicationLog.ReadIndexSlow(logger, readId, "500ms");
     }
 
     public void TellRead(StoreError error)
     {
-        if (error is not (StoreError.Stopped or StoreError.MemberRebuilding) && failedReads.MaySay())
+        if (error is not (StoreError.Stopped or StoreError.MemberRebuilding) && failedReads.TryAcquire())
             ReplicationLog.ReadIndexTimedOut(logger, GoDuration.Format(options.RequestTimeout));
     }
 
     /// <param name="skipped">So much later than three intervals.</param>
     public void TellHeartbeat(TimeSpan skipped)
     {
-        if (!heartbeats.MaySay())
+        if (!heartbeats.TryAcquire())
             return;
         var interval = options.HeartbeatInterval;
         ReplicationLog.HeartbeatLate(

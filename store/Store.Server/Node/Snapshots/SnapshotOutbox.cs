@@ -160,7 +160,7 @@ sealed class SnapshotOutbox(
         // A large last round races against the limit of the log.
         var hurries = isLast && !sender.IsSmallRound(snapshot);
         KeepLog(to, snapshot.Metadata.Index);
-        var pace = new SnapshotPace(Written, Environment.ProcessorCount, TimeProvider.System);
+        var pace = new SnapshotThrottle(Written, Environment.ProcessorCount, TimeProvider.System);
         var stepped = sender.SentBytes;
         foreach (var piece in sender.Round(snapshot))
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -13,8 +14,8 @@ sealed class AuditLimiter(AuditLog log, TimeProvider time)
     const int UsersMax = 1_024;
 
     readonly Lock gate = new();
-    readonly LineRate shared = new(time);
-    readonly Dictionary<string, LineRate> users = new(StringComparer.Ordinal);
+    readonly TokenBucket shared = TokenBucket.ForLogLines(time);
+    readonly Dictionary<string, TokenBucket> users = new(StringComparer.Ordinal);
     long suppressed;
 
     /// <summary>Whether the member rejects anonymous clients.</summary>
@@ -25,7 +26,7 @@ sealed class AuditLimiter(AuditLog log, TimeProvider time)
     {
         lock (gate)
         {
-            if (RateOf(user).MaySay(out _))
+            if (RateOf(user).TryAcquire())
                 return true;
             if (suppressed++ == 0)
                 _ = SummarizeAsync();
@@ -34,16 +35,16 @@ sealed class AuditLimiter(AuditLog log, TimeProvider time)
         return false;
     }
 
-    LineRate RateOf(string user)
+    TokenBucket RateOf(string user)
     {
         if (users.TryGetValue(user, out var rate))
             return rate;
-        return user.Length == 0 || users.Count == UsersMax ? shared : users[user] = new(time);
+        return user.Length == 0 || users.Count == UsersMax ? shared : users[user] = TokenBucket.ForLogLines(time);
     }
 
     async Task SummarizeAsync()
     {
-        await Task.Delay(LineRate.Period, time);
+        await Task.Delay(TimeSpan.FromSeconds(1), time);
         long count;
         lock (gate)
             (count, suppressed) = (suppressed, 0);

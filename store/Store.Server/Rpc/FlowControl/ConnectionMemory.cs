@@ -2,6 +2,7 @@ using System.Buffers;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -19,8 +20,7 @@ sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Action<Conn
     /// <summary>Smaller changes are not reported, so that a steady flow of small requests takes no lock.</summary>
     const int StepBytes = 32 << 10;
 
-    static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
-    static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    static readonly Backoff Polls = new(TimeSpan.FromMilliseconds(2), TimeSpan.FromSeconds(1), Jitter: 0);
 
     long objectBytes;
     long bufferBytes;
@@ -87,10 +87,11 @@ sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Action<Conn
     /// <summary>Room appears when any client releases memory. Polling keeps that path free of notifications.</summary>
     async Task<bool> PollAsync(TimeSpan left, CancellationToken cancellationToken)
     {
-        for (var pause = FirstPause; !MayRespond; pause = pause < LongestPause ? pause * 1.5 : pause)
+        for (var poll = 0; !MayRespond; poll++)
         {
             if (isClosed || left <= TimeSpan.Zero)
                 return false;
+            var pause = Polls.Delay(poll);
             await Task.Delay(pause, cancellationToken);
             left -= pause;
         }

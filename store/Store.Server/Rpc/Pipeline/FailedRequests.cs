@@ -1,12 +1,13 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Store.State;
+using Store.Tls;
 
 namespace Store.Server;
 
 static class FailedRequests
 {
-    static readonly LineRate Lines = new(TimeProvider.System);
+    static readonly TokenBucket Lines = TokenBucket.ForLogLines(TimeProvider.System);
 
     /// <summary>The status for a handler that has thrown. Corruption is an expected outcome, which the engine has
     /// logged once. Anything else is a bug, and is logged with its stack trace.</summary>
@@ -14,8 +15,8 @@ static class FailedRequests
     {
         if (exception is EngineException { IsCorruption: true })
             return StatusMapping.ToStatus(loop.CorruptReadError);
-        if (Lines.MaySay(out var unsaid))
-            Log.RequestFailed(logger, method, unsaid, exception);
+        if (Lines.TryAcquire(out var suppressed))
+            Log.RequestFailed(logger, method, suppressed, exception);
         return new(StatusCode.Unknown, exception.Message);
     }
 }

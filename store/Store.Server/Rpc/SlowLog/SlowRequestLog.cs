@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -10,8 +11,8 @@ namespace Store.Server;
 /// </summary>
 sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger logger)
 {
-    readonly LineRate requests = new(time),
-        reads = new(time);
+    readonly TokenBucket requests = TokenBucket.ForLogLines(time),
+        reads = TokenBucket.ForLogLines(time);
 
     /// <summary>Below it nothing is ever said.</summary>
     public TimeSpan Least { get; } = limits.Apply < limits.Request ? limits.Apply : limits.Request;
@@ -23,7 +24,7 @@ sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger l
         var reading = TimeSpan.FromTicks(
             steps.Where(step => step.Name == RequestSteps.Reading).Sum(step => step.Took.Ticks)
         );
-        if (reading > limits.Apply && reads.MaySay(out var unsaidReads))
+        if (reading > limits.Apply && reads.TryAcquire(out var suppressedReads))
             Say(
                 "SlowRange",
                 "apply request took too long",
@@ -33,10 +34,10 @@ sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger l
                     new("prefix", "read-only range "),
                     new("request", $"key:\"{request.Key}\" "),
                     new("response", $"size:{request.AnswerBytes}"),
-                    new("unsaid", unsaidReads),
+                    new("suppressed", suppressedReads),
                 ]
             );
-        if (took <= limits.Request || !requests.MaySay(out var unsaid))
+        if (took <= limits.Request || !requests.TryAcquire(out var suppressed))
             return;
         Say(
             "SlowRequest",
@@ -51,7 +52,7 @@ sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger l
                 new("request content", request.Key.Length > 0 ? $"key:\"{request.Key}\"" : ""),
                 new("code", code.ToString()),
                 new("steps", steps.Select(step => step.ToString())),
-                new("unsaid", unsaid),
+                new("suppressed", suppressed),
             ]
         );
     }

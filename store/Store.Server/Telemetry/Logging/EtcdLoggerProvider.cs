@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Store.Protocol;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -29,7 +30,7 @@ sealed class EtcdLoggerProvider(ImmutableArray<LogOutput> outputs, LogOptions op
     };
 
     readonly ConcurrentDictionary<string, ILogger> loggers = new(StringComparer.Ordinal);
-    readonly LineRate connectionErrors = new(time);
+    readonly TokenBucket connectionErrors = TokenBucket.ForLogLines(time);
     readonly Lock gate = new();
     bool disposed;
 
@@ -239,9 +240,9 @@ sealed class EtcdLoggerProvider(ImmutableArray<LogOutput> outputs, LogOptions op
     /// connection and warns. Any client can cause this, so the line has no stack trace and is rate-limited.</summary>
     void WriteConnectionError(string caller, string message, Exception exception)
     {
-        if (!connectionErrors.MaySay(out var unsaid))
+        if (!connectionErrors.TryAcquire(out var suppressed))
             return;
-        KeyValuePair<string, object?>[] fields = [new("error", exception.Message), new("unsaid", unsaid)];
+        KeyValuePair<string, object?>[] fields = [new("error", exception.Message), new("suppressed", suppressed)];
         Write(caller, LogLevel.Warning, message, fields, exception: null);
     }
 

@@ -1,11 +1,10 @@
 namespace Store.Server;
 
 /// <summary>
-/// How many rows compaction looks at in one step. Rows differ in size, and disks in speed, so a step is as long as its
-/// time allows, by what the last ones took. Beside requests it still gets its share of each turn: otherwise a busy
-/// member would never come to the end.
+/// Chooses how many rows one compaction step visits, from the duration of recent steps. A busy member takes shorter
+/// steps, but still one per turn, or compaction would never finish.
 /// </summary>
-sealed class CompactionPace
+sealed class CompactionBatchSizer
 {
     const int RowsMin = 16;
     const int RowsMax = 5_000;

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-public sealed class SnapshotPaceTests
+public sealed class SnapshotThrottleTests
 {
     const int MiB = 1 << 20;
 
@@ -21,7 +21,7 @@ public sealed class SnapshotPaceTests
         var time = new FakeTimeProvider();
         var started = time.GetTimestamp();
         double Seconds() => time.GetElapsedTime(started).TotalSeconds;
-        var pace = new SnapshotPace(
+        var pace = new SnapshotThrottle(
             () => ((ulong)(Seconds() * entriesASecond), (long)(Seconds() * writtenMiBASecond * MiB)),
             processors: 2,
             time
