@@ -1,14 +1,15 @@
 using System.Buffers;
+using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Store.Protocol;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
 
 namespace Store.Server;
 
-/// <summary>Writes JSON as block-style YAML. Ambiguous strings are quoted as in JSON, which is valid YAML.</summary>
-sealed partial class YamlWriter
+/// <summary>Writes a Kubernetes object as block-style YAML of bounded length.</summary>
+static class YamlWriter
 {
     /// <summary>The limit for commands. Indentation and escapes can make the text 100 times the value.</summary>
     public const int LengthMax = 16 << 20;
@@ -17,132 +18,108 @@ sealed partial class YamlWriter
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./:-"
     );
 
-    static readonly HashSet<string> Reserved = new(StringComparer.OrdinalIgnoreCase)
-    {
-        "y",
-        "n",
-        "yes",
-        "no",
-        "on",
-        "off",
-        "true",
-        "false",
-        "null",
-    };
+    /// <summary>kubectl reads YAML 1.1, in which these words are not strings.</summary>
+    static readonly SearchValues<string> Keywords = SearchValues.Create(
+        ["y", "n", "yes", "no", "on", "off", "true", "false", "null"],
+        StringComparison.OrdinalIgnoreCase
+    );
 
-    readonly StringBuilder text = new();
-    readonly int lengthMax;
-    bool isTooLong;
-
-    YamlWriter(int lengthMax) => this.lengthMax = lengthMax;
+    // Events are immutable, and sharing them keeps a conversion within YamlValue.MemoryBytes.
+    static readonly MappingStart ObjectStart = new();
+    static readonly MappingEnd ObjectEnd = new();
+    static readonly SequenceStart ArrayStart = new(default, default, isImplicit: true, SequenceStyle.Block);
+    static readonly SequenceEnd ArrayEnd = new();
 
     /// <summary>Returns null if the text would have more than <paramref name="lengthMax"/> characters.</summary>
-    public static string? Write(JsonObject read, int lengthMax = LengthMax)
+    public static string? Write(JsonObject root, int lengthMax = LengthMax)
     {
-        var yaml = new YamlWriter(lengthMax);
-        yaml.Write(read, firstIndent: "", indent: "");
-        return yaml.isTooLong ? null : yaml.text.ToString();
-    }
-
-    YamlWriter Append(ReadOnlySpan<char> more)
-    {
-        isTooLong |= more.Length > lengthMax - text.Length;
-        if (!isTooLong)
-            text.Append(more);
-        return this;
-    }
-
-    /// <param name="firstIndent">Has the dash if the object is a list item.</param>
-    void Write(JsonObject read, string firstIndent, string indent)
-    {
-        foreach (var (name, value) in read)
+        using var output = new BoundedOutput(lengthMax);
+        var emitter = new Emitter(output);
+        try
         {
-            Append(firstIndent).AppendScalar(name).Append(":").WriteValue(value, indent);
-            firstIndent = indent;
+            emitter.Emit(new StreamStart());
+            emitter.Emit(new DocumentStart());
+            Emit(emitter, root);
+            emitter.Emit(new DocumentEnd(isImplicit: true));
+            return output.ToString();
+        }
+        catch (InternalBufferOverflowException)
+        {
+            return null;
         }
     }
 
-    void WriteValue(JsonNode? value, string indent)
+    static void Emit(Emitter emitter, JsonNode? node)
     {
-        if (isTooLong)
-            return;
-        switch (value)
+        switch (node)
         {
-            case JsonObject { Count: > 0 } inner:
-                Append("\n").Write(inner, indent + "  ", indent + "  ");
+            case JsonObject fields:
+                emitter.Emit(ObjectStart);
+                foreach (var (name, value) in fields)
+                {
+                    emitter.Emit(Text(name));
+                    Emit(emitter, value);
+                }
+                emitter.Emit(ObjectEnd);
                 break;
-            case JsonArray { Count: > 0 } list:
-                Append("\n");
-                foreach (var item in list.TakeWhile(_ => !isTooLong))
-                    if (item is JsonObject { Count: > 0 } fields)
-                        Write(fields, indent + "- ", indent + "  ");
-                    else
-                        Append(indent).Append("-").WriteValue(item, indent + "  ");
+            case JsonArray items:
+                emitter.Emit(ArrayStart);
+                foreach (var item in items)
+                    Emit(emitter, item);
+                emitter.Emit(ArrayEnd);
                 break;
-            case JsonValue scalar when scalar.TryGetValue<string>(out var content):
-                if (IsBlock(content))
-                    WriteBlock(content, indent + "  ");
-                else
-                    Append(" ").AppendScalar(content).Append("\n");
+            case JsonValue value when value.TryGetValue<string>(out var text):
+                emitter.Emit(Text(text));
                 break;
             default:
-                Append(" ").Append(value?.ToJsonString() ?? "null").Append("\n");
+                emitter.Emit(new Scalar(node?.ToJsonString() ?? "null"));
                 break;
         }
     }
 
-    void WriteBlock(ReadOnlySpan<char> content, string indent)
+    /// <summary>The emitter knows only YAML's syntax, so it would not quote a string such as "true" or "1".</summary>
+    static Scalar Text(string text)
     {
-        Append(content.EndsWith('\n') ? " |\n" : " |-\n");
-        foreach (var line in content.TrimEnd('\n').Split('\n'))
-            Append(content[line].IsEmpty ? "" : indent).Append(content[line]).Append("\n");
+        var style =
+            IsPlain(text) ? ScalarStyle.Plain
+            : IsBlock(text) ? ScalarStyle.Literal
+            : ScalarStyle.DoubleQuoted;
+        return new(default, default, text, style, isPlainImplicit: true, isQuotedImplicit: true);
     }
 
-    /// <summary>Escapes a slice at a time, because an escape is six times as long as its character.</summary>
-    YamlWriter AppendScalar(string content)
-    {
-        const int SliceLength = 4096;
-        if (IsPlain(content))
-            return Append(content);
-        Append("\"");
-        for (var rest = content.AsSpan(); !rest.IsEmpty && !isTooLong; )
-        {
-            var length = Math.Min(rest.Length, SliceLength);
-            if (length < rest.Length && char.IsLowSurrogate(rest[length]))
-                length++;
-            Append(Pairs().Replace(JsonEncodedText.Encode(rest[..length]).Value, Joined));
-            rest = rest[length..];
-        }
-        return Append("\"");
-    }
+    static bool IsPlain(string text) =>
+        text is [var first, ..]
+        && (char.IsAsciiLetter(first) || first == '/')
+        && !text.AsSpan().ContainsAnyExcept(PlainCharacters)
+        && !Keywords.Contains(text);
 
     /// <summary>Embedded configuration files are easier to read without escapes.</summary>
     static bool IsBlock(string text) =>
         text.Contains('\n', StringComparison.Ordinal)
         && !text.EndsWith("\n\n", StringComparison.Ordinal)
         && text[0] is not (' ' or '\n')
-        && !text.Any(c => ControlCharacters.Contains(c) && c is not '\n');
+        && !text.Any(IsControl);
 
-    /// <summary>YAML has no pairs of escapes for characters beyond 16 bits, such as emojis. An escaped backslash in
-    /// front of an u is none: the two would not touch.</summary>
-    [GeneratedRegex(
-        @"\\u(?<high>D[89AB][0-9A-F]{2})\\u(?<low>D[C-F][0-9A-F]{2})",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: -1
-    )]
-    private static partial Regex Pairs();
+    static bool IsControl(char character) => character != '\n' && ControlCharacters.Contains(character);
 
-    static string Joined(Match pair)
+    /// <summary>Stops the emitter at the limit, and escapes the bidirectional overrides that it considers printable.
+    /// Those occur only in double-quoted scalars.</summary>
+    sealed class BoundedOutput(int lengthMax) : TextWriter(CultureInfo.InvariantCulture)
     {
-        static char Half(Group digits) => (char)Convert.ToUInt16(digits.Value, 16);
-        return $"\\U{char.ConvertToUtf32(Half(pair.Groups["high"]), Half(pair.Groups["low"])):X8}";
-    }
+        readonly StringBuilder text = new();
 
-    /// <summary>Whether the text cannot be mistaken for a number, a boolean or YAML syntax.</summary>
-    static bool IsPlain(string text) =>
-        text.Length > 0
-        && (char.IsAsciiLetter(text[0]) || text[0] == '/')
-        && text[^1] != ':'
-        && !text.AsSpan().ContainsAnyExcept(PlainCharacters)
-        && !Reserved.Contains(text);
+        public override Encoding Encoding => Encoding.UTF8;
+
+        public override void Write(char value)
+        {
+            if (IsControl(value))
+                text.Append(FormatProvider, $"\\u{(int)value:X4}");
+            else
+                text.Append(value);
+            if (text.Length > lengthMax)
+                throw new InternalBufferOverflowException();
+        }
+
+        public override string ToString() => text.ToString();
+    }
 }
