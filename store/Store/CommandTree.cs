@@ -31,6 +31,7 @@ static class CommandTree
             version,
             SnapshotCommand.Create(),
             AgentCommand.Create(),
+            .. HistoryCommands.Create(),
             DebugCommand.Create(),
             InspectCommand.Create(),
             MigrateCommand.Create(),

@@ -33,12 +33,6 @@ static async Task<int> RunAsync(string[] args)
     {
         [] or [['-', ..], ..] => await RunMemberAsync(args),
         ["help"] => await RunMemberAsync(["--help"]),
-        ["history" or "diff" or "show" or "restore" or "revert", ..] => await HistoryCommand.RunAsync(
-            args,
-            Console.In,
-            Console.Out,
-            Console.Error
-        ),
         _ => await RunCommandAsync(args),
     };
 }

@@ -103,7 +103,7 @@ static class CommandRunner
         var words = positional.Select(token => token.Value).Concat(parsed.UnmatchedTokens);
         if (words.FirstOrDefault(word => word.StartsWith('-')) is { } flag)
             return $"unknown flag {flag.Split('=')[0]}; {see}";
-        if (parsed.UnmatchedTokens is [var word, ..])
+        if (parsed.UnmatchedTokens is [var word, ..] && parsed.CommandResult.Command.TreatUnmatchedTokensAsErrors)
             return IsGroup(parsed) ? $"unknown command '{word}'; {see}" : $"unexpected argument '{word}'; {see}";
         return parsed.Errors switch
         {

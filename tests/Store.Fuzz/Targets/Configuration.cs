@@ -81,7 +81,7 @@ sealed class TimeExpressions : Parser
     public override IEnumerable<byte[]> Seeds() =>
         "48212 1h30m 1.5µs 2d 20:34 2026-11-27 2026-11-27T20:34:00.5+01:00 0001-01-01T00:00Z".Split(' ').Select(Utf8);
 
-    public override void Run(byte[] input) => _ = PointInTimeSyntax.Is(Text(input));
+    public override void Run(byte[] input) => _ = PointInTimeSyntax.IsValid(Text(input));
 }
 
 /// <summary>A DNS response to the SRV query of --discovery-srv.</summary>

@@ -52,23 +52,23 @@ sealed class KubernetesValues : Parser
             Records.Split(input) is [var kind, var body] ? Envelope(Text(kind), body) : input
         );
         _ = YamlValue.Of(value);
-        if (KubernetesObject.Read(value) is { } found)
-            PrepareForApply(found);
+        if (KubernetesObject.Read(value) is { } resource)
+            PrepareForApply(resource);
     }
 
     /// <summary>The steps of `store restore` that need no member.</summary>
-    static void PrepareForApply(JsonObject found)
+    static void PrepareForApply(JsonObject resource)
     {
-        _ = KubernetesObject.IsOfUnknownKind(found);
-        _ = ObjectSelection.IsBeingDeleted(found);
-        _ = VolumeBindings.WentWithItsDisk(found);
-        _ = VolumeBindings.WaysToKeep(found);
-        _ = ServiceAddresses.RemoveChosen(found);
-        _ = CrdConversion.TryConvertToV1(found);
-        ServerManagedFields.Remove(found);
-        _ = ServerManagedFields.RemoveUnknown(found);
-        _ = found.ToJsonString();
-        _ = YamlWriter.Write(found);
+        _ = KubernetesObject.IsOfUnknownKind(resource);
+        _ = ObjectSelection.IsTerminating(resource);
+        _ = VolumeBindings.DeletesItsDisk(resource);
+        _ = VolumeBindings.RetainInstructions(resource);
+        _ = ServiceAddresses.RemoveAllocated(resource);
+        _ = CrdConversion.TryConvertToV1(resource);
+        ServerManagedFields.Remove(resource);
+        _ = ServerManagedFields.RemoveUnknown(resource);
+        _ = resource.ToJsonString();
+        _ = YamlWriter.Write(resource);
     }
 
     static byte[] Envelope(string type, byte[] body)

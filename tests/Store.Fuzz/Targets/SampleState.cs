@@ -86,7 +86,7 @@ static class SampleState
         _ = history.Find(new() { AgeMs = 1 }, out _);
         var wanted = new ChangeQuery(Everything.Memory, Everything.Memory, default, RowId.None, 100, false, false);
         foreach (var change in history.Changes(wanted, out _))
-            _ = PointInTimeSyntax.Time(change.TimeMs, DateTimeOffset.UnixEpoch);
+            _ = PointInTimeSyntax.Format(change.TimeMs);
         _ = history.Difference(Everything, Everything, new(history.Oldest.Revision), view.Revision, false).Count();
         _ = EtcdBackend.Of(pinned).Sum(bucket => bucket.Pairs.Count());
     }

@@ -268,11 +268,11 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("history", "What was written")]
-    [InlineData("diff", "What has changed")]
-    [InlineData("show", "What a key held")]
-    [InlineData("restore", "Put back what was deleted")]
-    [InlineData("revert", "Undo that one write")]
+    [InlineData("history", "List the changes")]
+    [InlineData("diff", "Compare keys")]
+    [InlineData("show", "Print the value")]
+    [InlineData("restore", "Restore deleted")]
+    [InlineData("revert", "Undo one revision")]
     public async Task Help_begins_with_the_command_that_was_asked_about(string command, string expected)
     {
         var help = await RunAsync(command, "--help");

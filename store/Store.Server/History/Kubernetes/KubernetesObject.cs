@@ -52,9 +52,11 @@ static class KubernetesObject
     /// <summary>Returns null if the field is missing or the node is not an object, where the indexer throws.</summary>
     public static JsonNode? Field(this JsonNode? node, string name) => (node as JsonObject)?[name];
 
+    public static string Kind(this JsonObject resource) => resource["kind"]!.ToString();
+
     /// <summary>Whether the kind is from a newer Kubernetes, so that only its metadata was decoded.</summary>
     public static bool IsOfUnknownKind(JsonObject read) =>
-        KubernetesSchema.MessageOf(read["apiVersion"]!.ToString(), read["kind"]!.ToString()) is null
+        KubernetesSchema.MessageOf(read["apiVersion"]!.ToString(), read.Kind()) is null
         && read.Any(field => field.Key.StartsWith(UnknownField, StringComparison.Ordinal));
 
     static bool IsText(JsonNode? node) => node?.GetValueKind() == JsonValueKind.String;

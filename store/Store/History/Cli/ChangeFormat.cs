@@ -3,132 +3,115 @@ using System.Text;
 using Google.Protobuf;
 using Store.Protocol;
 using Store.Protocol.History;
-using Store.Server;
 
 namespace Store;
 
-/// <summary>Changes as lines: a sign, the key, its revision and time, and what the value was and is.</summary>
+/// <summary>Formats a change as one line: a sign, the key, revision and time, and the old and new value.</summary>
 static class ChangeFormat
 {
-    const int ValueCharactersMax = 60,
-        KeyColumnMax = 60;
+    const int ValueWidthMax = 60,
+        KeyWidthMax = 60;
 
-    /// <summary>Of what two long values have in common, so much stands before the first difference.</summary>
-    const int CommonCharacters = 15;
+    /// <summary>How much of the common prefix of two long values is shown before their first difference.</summary>
+    const int ContextLength = 15;
 
-    /// <summary>There may be a million: one buffer serves all, and neighbours mostly share their time.</summary>
-    public static void Write(HistoryQuestion asked, IReadOnlyCollection<Change> changes)
+    /// <summary>A diff can have a million lines, so they share one buffer and reuse the formatted time.</summary>
+    public static void WriteLines(TextWriter output, IReadOnlyCollection<Change> changes)
     {
-        var column = ColumnOf(changes);
+        var keyWidth = KeyWidth(changes);
         var line = new StringBuilder(capacity: 1024);
         var (time, timeMs) = ("", -1L);
         foreach (var change in changes)
         {
             if (change.TimeMs != timeMs)
-                (time, timeMs) = (PointInTimeSyntax.Time(change.TimeMs, asked.Now), change.TimeMs);
-            asked.Out.WriteLine(Line(line.Clear(), change, column, time));
+                (time, timeMs) = (PointInTimeSyntax.Format(change.TimeMs), change.TimeMs);
+            output.WriteLine(AppendLine(line.Clear(), change, keyWidth, time));
         }
     }
 
-    /// <summary>Wide enough for most keys.</summary>
-    public static int ColumnOf(IEnumerable<Change> changes) =>
-        Math.Min(KeyColumnMax, changes.Select(change => KeyLength(change.Key)).DefaultIfEmpty().Max());
+    public static int KeyWidth(IEnumerable<Change> changes) =>
+        Math.Min(KeyWidthMax, changes.Select(change => KeyLength(change.Key)).DefaultIfEmpty().Max());
 
-    public static string Of(Change change, int column, DateTimeOffset now) =>
-        Line(new(), change, column, PointInTimeSyntax.Time(change.TimeMs, now)).ToString();
+    public static string Line(Change change, int keyWidth) =>
+        AppendLine(new(), change, keyWidth, PointInTimeSyntax.Format(change.TimeMs)).ToString();
 
-    /// <summary>Of a plan: what is there now, and since when, before what will be there.</summary>
-    public static string OfPlan(Change change, int column, DateTimeOffset now, string mark)
+    /// <summary>Formats a planned write, with the revision and time of the change that it undoes.</summary>
+    public static string PlanLine(Change change, int keyWidth, string remark)
     {
-        var done = change.Kind == ChangeKind.Created ? "deleted" : "written";
-        var when = change.Position is { } position
-            ? string.Create(
-                CultureInfo.InvariantCulture,
-                $"{PointInTimeSyntax.Time(change.TimeMs, now)} ({position.Revision})"
-            )
-            : "?";
-        var line = AddKey(new(), change, column).Append(done).Append(' ').Append(when).Append(mark).Append("   ");
-        return Trimmed(AddValues(line, change)).ToString();
+        var undone = change.Kind == ChangeKind.Created ? "deleted" : "written";
+        var when = change.Position is { } at ? $"{PointInTimeSyntax.Format(change.TimeMs)} ({at.Revision})" : "?";
+        var line = AppendKey(new(), change, keyWidth).Append(undone).Append(' ').Append(when).Append(remark);
+        return AppendValues(line, change).ToString();
     }
 
-    static StringBuilder Line(StringBuilder line, Change change, int column, string time)
+    /// <summary>Formats a key so that <see cref="KeySelection.ParseKey"/> returns it.</summary>
+    public static string Key(ByteString key) =>
+        Text(key) is { } text && KeySelection.ParseKey(text) == key ? text : "0x" + Convert.ToHexString(key.Span);
+
+    static StringBuilder AppendLine(StringBuilder line, Change change, int keyWidth, string time)
     {
-        AddKey(line, change, column);
+        AppendKey(line, change, keyWidth);
         if (change.Position is { } position)
             line.Append(CultureInfo.InvariantCulture, $"{position.Revision}");
         else
             line.Append('?');
-        return Trimmed(AddValues(line.Append("  ").Append(time).Append("   "), change));
+        return AppendValues(line.Append("  ").Append(time), change);
     }
 
-    static StringBuilder AddKey(StringBuilder line, Change change, int column)
+    static StringBuilder AppendKey(StringBuilder line, Change change, int keyWidth)
     {
+        var sign = change.Kind switch
+        {
+            ChangeKind.Created => "+ ",
+            ChangeKind.Deleted => "- ",
+            _ => "~ ",
+        };
         var key = Key(change.Key);
-        line.Append(SignOf(change.Kind)).Append(' ').Append(key);
-        return line.Append(' ', Math.Max(0, column - key.Length) + 2);
+        return line.Append(sign).Append(key).Append(' ', Math.Max(0, keyWidth - key.Length) + 2);
     }
 
-    static StringBuilder Trimmed(StringBuilder line)
+    static StringBuilder AppendValues(StringBuilder line, Change change)
     {
+        var (before, after) = (change.Before?.Value, change.After?.Value);
+        var (beforeText, afterText) = (Text(before), Text(after));
+        var isLong = beforeText?.Length > ValueWidthMax || afterText?.Length > ValueWidthMax;
+        var start = isLong ? Math.Max(0, beforeText.AsSpan().CommonPrefixLength(afterText) - ContextLength) : 0;
+        line.Append("   ");
+        if (change.Kind != ChangeKind.Created)
+            AppendValue(line, before, beforeText, start);
+        if (change.Kind == ChangeKind.Changed)
+            line.Append(" -> ");
+        if (change.Kind != ChangeKind.Deleted)
+            AppendValue(line, after, afterText, start);
         while (char.IsWhiteSpace(line[^1]))
             line.Length--;
         return line;
     }
 
-    static char SignOf(ChangeKind kind) =>
-        kind switch
-        {
-            ChangeKind.Created => '+',
-            ChangeKind.Deleted => '-',
-            _ => '~',
-        };
-
-    static StringBuilder AddValues(StringBuilder line, Change change)
+    /// <summary>Appends an excerpt of a text, or the size of a binary value.</summary>
+    static StringBuilder AppendValue(StringBuilder line, ByteString? value, string? text, int start)
     {
-        var (before, after) = (change.Before?.Value, change.After?.Value);
-        if (change.Kind == ChangeKind.Created)
-            return AddValue(line, after, Text(after), from: 0);
-        var old = Text(before);
-        if (change.Kind == ChangeKind.Deleted)
-            return AddValue(line, before, old, from: 0);
-        var now = Text(after);
-        var common = old is null || now is null ? 0 : old.AsSpan().CommonPrefixLength(now);
-        var from = Math.Max(old?.Length ?? 0, now?.Length ?? 0) <= ValueCharactersMax ? 0 : common - CommonCharacters;
-        return AddValue(AddValue(line, before, old, from).Append(" -> "), after, now, from);
-    }
-
-    /// <summary>The beginning of a text, or what there is from a character on; anything else is counted.</summary>
-    static StringBuilder AddValue(StringBuilder line, ByteString? value, string? text, int from)
-    {
-        const string left = "...";
+        const string ellipsis = "...";
         if (value is null)
             return line.Append('?');
         if (text is null)
             return line.Append(CultureInfo.InvariantCulture, $"({value.Length} bytes)");
-        var shown = text.AsSpan(Math.Max(0, from));
-        var room = ValueCharactersMax;
-        if (from > 0)
-        {
-            line.Append(left);
-            room -= left.Length;
-        }
-        return shown.Length <= room ? line.Append(shown) : line.Append(shown[..(room - left.Length)]).Append(left);
+        var lead = start > 0 ? ellipsis : "";
+        var width = ValueWidthMax - lead.Length;
+        return text.Length - start <= width
+            ? line.Append(lead).Append(text.AsSpan(start))
+            : line.Append(lead).Append(text, start, width - ellipsis.Length).Append(ellipsis);
     }
 
-    /// <summary>As the commands take it. Text that they would take for another key is written as bytes, too.</summary>
-    public static string Key(ByteString key) =>
-        Text(key) is { } text && HistoryQuestion.KeyOf(text) == key ? text : "0x" + Convert.ToHexString(key.Span);
-
     static int KeyLength(ByteString key) =>
-        IsPlain(key.Span) && !key.Span.StartsWith("0x"u8) ? key.Length : Key(key).Length;
+        IsPrintableAscii(key.Span) && !key.Span.StartsWith("0x"u8) ? key.Length : Key(key).Length;
 
-    /// <summary>Most keys and values are.</summary>
-    static bool IsPlain(ReadOnlySpan<byte> bytes) => !bytes.ContainsAnyExceptInRange((byte)' ', (byte)'~');
+    static bool IsPrintableAscii(ReadOnlySpan<byte> bytes) => !bytes.ContainsAnyExceptInRange((byte)' ', (byte)'~');
 
-    /// <summary>On one line; null for what is no text.</summary>
+    /// <summary>Returns the bytes as a single line of text, or null if they are not printable UTF-8.</summary>
     static string? Text(ByteString? bytes)
     {
-        if (bytes is not null && IsPlain(bytes.Span))
+        if (bytes is not null && IsPrintableAscii(bytes.Span))
             return Encoding.ASCII.GetString(bytes.Span);
         if (bytes is null || !System.Text.Unicode.Utf8.IsValid(bytes.Span))
             return null;

@@ -5,77 +5,69 @@ using Store.Protocol.History;
 
 namespace Store;
 
-/// <summary>What to add where nothing was found under a name: how it was probably meant.</summary>
+/// <summary>Suggests what the user probably meant when a command's argument matches no key.</summary>
 static class KeySuggestions
 {
-    /// <summary>With a space before it; empty where nothing fits.</summary>
-    /// <param name="missing">The flag of a moment that was not given. The name may have been meant for it.</param>
-    public static async Task<string> OfAsync(HistoryQuestion asked, string? missing = null)
+    /// <summary>Returns a sentence with a leading space, or an empty string.</summary>
+    /// <param name="missingOption">An omitted option that the argument may have been meant for.</param>
+    public static async Task<string> FindAsync(HistoryInvocation run, string? missingOption = null)
     {
-        var name = asked.Name;
+        var (keys, name) = (run.Keys, run.Keys.Name);
         try
         {
-            if (asked.RangeEnd.IsEmpty && await NewestAsync(asked, asked.Key) is { Count: > 0 } found)
-                return ToBeginning(asked, found);
-            if (
-                name.StartsWith("0x", StringComparison.Ordinal)
-                && OtherReadingOf(name) is var other
-                && other != asked.Key
-                && await NewestAsync(asked, other) is { Count: > 0 }
-            )
+            if (keys.IsSingleKey && await RecentKeysAsync(run, keys.Key) is { Count: > 0 } found)
+                return SuggestPrefix(keys, found);
+            if (OtherEncoding(keys) is { } other && await RecentKeysAsync(run, other) is { Count: > 0 })
                 return $" Did you mean {ChangeFormat.Key(other)}?";
-            if (
-                name is [not '/', ..]
-                && await NewestAsync(asked, ByteString.CopyFromUtf8("/" + name)) is { Count: > 0 }
-            )
+            if (name is [not '/', ..] && (await RecentKeysAsync(run, ByteString.CopyFromUtf8("/" + name))).Count > 0)
                 return $" Did you mean /{name}?";
-            return missing is not null && asked.RangeEnd.IsEmpty && PointInTimeSyntax.Is(name)
-                ? $" Did you mean {missing} {name}?"
+            return missingOption is not null && keys.IsSingleKey && PointInTimeSyntax.IsValid(name)
+                ? $" Did you mean {missingOption} {name}?"
                 : "";
         }
         catch (Exception exception) when (exception is BackupException or RpcException)
         {
-            // Whoever may not look there is told nothing of it.
+            // The user may lack permission for the wider range.
             return "";
         }
     }
 
-    /// <summary>Text that was taken for bytes, or bytes in small letters.</summary>
-    static ByteString OtherReadingOf(string name)
+    /// <summary>Reads hex as text, and lowercase hex as bytes. Returns null if the name is not ambiguous.</summary>
+    static ByteString? OtherEncoding(KeySelection keys)
     {
-        var text = ByteString.CopyFromUtf8(name);
-        return HistoryQuestion.KeyOf(name) == text ? HistoryQuestion.KeyOf("0x" + name[2..].ToUpperInvariant()) : text;
+        if (keys.Name is not ['0', 'x', .. var digits])
+            return null;
+        var text = ByteString.CopyFromUtf8(keys.Name);
+        var other = keys.Key == text ? KeySelection.ParseKey("0x" + digits.ToUpperInvariant()) : text;
+        return other == keys.Key ? null : other;
     }
 
-    /// <param name="found">All begin with the name.</param>
-    static string ToBeginning(HistoryQuestion asked, Dictionary<ByteString, ChangeKind> found)
+    static string SuggestPrefix(KeySelection keys, Dictionary<ByteString, ChangeKind> found)
     {
-        if (found.ContainsKey(asked.Key))
+        if (found.ContainsKey(keys.Key))
             return "";
-        var name = asked.Name;
-        var below = ByteString.CopyFromUtf8(name + "/");
-        if (found.Keys.Any(key => key.Span.StartsWith(below.Span)))
-            return $" There are keys below it: did you mean {name}/?";
+        var directory = ByteString.CopyFromUtf8(keys.Name + "/");
+        if (found.Keys.Any(key => key.Span.StartsWith(directory.Span)))
+            return $" There are keys below it: did you mean {keys.Name}/?";
         var deleted = found.Values.Count(kind => kind == ChangeKind.Deleted);
-        var (count, what) = deleted > 0 ? (deleted, "deleted key") : (found.Count, "key");
+        var (count, noun) = deleted > 0 ? (deleted, "deleted key") : (found.Count, "key");
         return count == 1
-            ? $" 1 {what} begins with this: add --prefix."
-            : $" {count} {what}s begin with this: add --prefix.";
+            ? $" 1 {noun} begins with this: add --prefix."
+            : $" {count} {noun}s begin with this: add --prefix.";
     }
 
-    /// <summary>What was done last to the keys that begin so; of the newest changes alone.</summary>
-    static async Task<Dictionary<ByteString, ChangeKind>> NewestAsync(HistoryQuestion asked, ByteString beginning)
+    /// <summary>Returns the recently changed keys with a prefix, each with its latest change.</summary>
+    static async Task<Dictionary<ByteString, ChangeKind>> RecentKeysAsync(HistoryInvocation run, ByteString prefix)
     {
         var request = new ChangesRequest
         {
-            Key = beginning,
-            RangeEnd = HistoryQuestion.EndOf(beginning),
+            Key = prefix,
+            RangeEnd = KeySelection.PrefixEnd(prefix),
             KeysOnly = true,
         };
-        var newest = new Dictionary<ByteString, ChangeKind>();
-        await foreach (var answer in asked.AskAsync((history, headers) => history.Changes(request, headers)))
-        foreach (var change in answer.Changes)
-            newest.TryAdd(change.Key, change.Kind);
-        return newest;
+        var latest = new Dictionary<ByteString, ChangeKind>();
+        await foreach (var change in run.Connection.ChangesAsync(request).SelectMany(response => response.Changes))
+            latest.TryAdd(change.Key, change.Kind);
+        return latest;
     }
 }

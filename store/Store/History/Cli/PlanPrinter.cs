@@ -2,71 +2,53 @@ using Store.Protocol.History;
 
 namespace Store;
 
-/// <summary>A plan as it is shown before somebody agrees to it: first what overwrites or deletes what is there, since
-/// that may be somebody's work, then what comes back.</summary>
-/// <param name="isWhole">All of it, in the order of keys, for a dry run.</param>
-sealed class PlanPrinter(HistoryQuestion asked, bool isWhole)
+/// <summary>Prints the keys of a restore plan. Overwrites and deletions come first, because they lose data.</summary>
+/// <param name="printsAll">Prints every key, in key order, instead of the first few.</param>
+sealed class PlanPrinter(TextWriter output, bool printsAll)
 {
     const int ShownMax = 20,
-        HeldMax = 10_000;
+        BufferedMax = 10_000;
 
-    readonly List<Change> taking = [],
-        bringing = [];
-    readonly Dictionary<ChangeKind, List<string>> names = [];
+    /// <summary>The first changes of each kind, or all that are not printed yet.</summary>
+    readonly List<Change> buffered = [];
+    readonly Dictionary<ChangeKind, int> counts = [];
 
-    /// <summary>Of what comes back: how many keys each revision has deleted.</summary>
+    /// <summary>How many of the recreated keys each revision deleted.</summary>
     readonly Dictionary<long, int> deletions = [];
-    bool isUnderWay;
-    long count;
 
-    /// <summary>The revision that has deleted everything that comes back; null if there were several.</summary>
+    /// <summary>The revision that deleted all recreated keys, or null if there are several.</summary>
     public long? OnlyDeletion => deletions.Count == 1 ? deletions.Keys.First() : null;
 
-    public bool BringsBack => names.ContainsKey(ChangeKind.Created);
+    public IEnumerable<Change> First(ChangeKind kind) => buffered.Where(change => change.Kind == kind);
 
-    public void Note(IReadOnlyCollection<Change> changes)
+    public void Add(IEnumerable<Change> changes)
     {
-        count += changes.Count;
         foreach (var change in changes)
         {
-            Remember(change);
-            var list = isWhole || change.Kind != ChangeKind.Created ? taking : bringing;
-            if (list.Count < (isWhole ? int.MaxValue : ShownMax))
-                list.Add(change);
+            if ((counts[change.Kind] = counts.GetValueOrDefault(change.Kind) + 1) <= ShownMax || printsAll)
+                buffered.Add(change);
+            if (change is { Kind: ChangeKind.Created, Position.Revision: var revision })
+                deletions[revision] = deletions.GetValueOrDefault(revision) + 1;
         }
-        if (isWhole && (isUnderWay || taking.Count > HeldMax))
-            Tell();
+        if (buffered.Count > BufferedMax)
+            Flush();
     }
 
-    /// <summary>The first keys to which this happens.</summary>
-    public AbbreviatedList NamesOf(ChangeKind kind, long all) => new(names.GetValueOrDefault(kind) ?? [], all);
-
-    public void Tell()
+    public void Flush()
     {
-        Change[] shown = [.. taking.Concat(bringing).Take(isWhole ? int.MaxValue : ShownMax)];
-        var column = ChangeFormat.ColumnOf(shown);
-        var accident = deletions.Count == 0 ? long.MaxValue : deletions.MaxBy(deletion => deletion.Value).Key;
+        var shown = printsAll ? buffered : [.. buffered.OrderBy(IsRecreated).Take(ShownMax)];
+        var keyWidth = ChangeFormat.KeyWidth(shown);
+        var largestDeletion = deletions.Count == 0 ? long.MaxValue : deletions.MaxBy(deletion => deletion.Value).Key;
         foreach (var change in shown)
         {
-            // Whoever undoes a deletion does not expect to lose what was written after it.
-            var isNewer = change.Kind != ChangeKind.Created && change.Position?.Revision > accident;
-            var mark = isNewer ? ", after the deletion" : "";
-            asked.Out.WriteLine(ChangeFormat.OfPlan(change, column, asked.Now, mark));
+            // A user who undoes a deletion does not expect to lose later writes.
+            var isLater = !IsRecreated(change) && change.Position?.Revision > largestDeletion;
+            output.WriteLine(ChangeFormat.PlanLine(change, keyWidth, isLater ? ", after the deletion" : ""));
         }
-        if (isWhole)
-            taking.Clear();
-        else if (count > shown.Length)
-            asked.Out.WriteLine($"  ... and {count - shown.Length} more; --dry-run shows all");
-        isUnderWay = true;
+        if (!printsAll && counts.Values.Sum() - shown.Count is > 0 and var omitted)
+            output.WriteLine($"  ... and {omitted} more; --dry-run shows all");
+        buffered.Clear();
     }
 
-    void Remember(Change change)
-    {
-        if (!names.TryGetValue(change.Kind, out var some))
-            names.Add(change.Kind, some = []);
-        if (some.Count < AbbreviatedList.Max)
-            some.Add(ChangeFormat.Key(change.Key));
-        if (change is { Kind: ChangeKind.Created, Position: { } position })
-            deletions[position.Revision] = deletions.GetValueOrDefault(position.Revision) + 1;
-    }
+    static bool IsRecreated(Change change) => change.Kind == ChangeKind.Created;
 }

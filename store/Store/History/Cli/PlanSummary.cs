@@ -2,66 +2,60 @@ using Store.Protocol.History;
 
 namespace Store;
 
-/// <summary>The sums of a plan, with the names that nothing else shows: "Puts back 1, keeps 1 newer key
-/// (/a/new)."</summary>
-/// <param name="lines">Null where the plan was shown key by key.</param>
-sealed class PlanSummary(RestoreTotals totals, IReadOnlyList<Change> kept, PlanPrinter? lines)
+/// <summary>Formats the totals of a restore plan, such as "Puts back 1, keeps 1 newer key (/a/new)."</summary>
+/// <param name="unlisted">Supplies example keys if the plan was not printed key by key.</param>
+sealed class PlanSummary(RestoreTotals totals, IReadOnlyList<Change> kept, PlanPrinter? unlisted)
 {
-    readonly List<string> parts = [];
+    const int ExamplesMax = 3;
 
-    /// <param name="deletesNew">Whether --delete-new would delete what is kept.</param>
-    public string Of(bool deletesNew)
+    public string Format(bool suggestsDeleteNew)
     {
-        Write(totals.Recreated, "puts back", ChangeKind.Created);
-        Write(totals.Changed, "changes", ChangeKind.Changed);
-        Write(totals.Deleted, "deletes", ChangeKind.Deleted);
-        if (parts.Count == 0)
-            parts.Add("there is nothing to write");
-        // Those that are there come first: the others are told of in a sentence of their own.
-        string[] names =
+        (string Verb, long Count, ChangeKind Kind)[] writes =
         [
-            .. kept.OrderBy(key => key.Kind == ChangeKind.Deleted)
-                .Take(AbbreviatedList.Max)
-                .Select(key => ChangeFormat.Key(key.Key)),
+            ("puts back", totals.Recreated, ChangeKind.Created),
+            ("changes", totals.Changed, ChangeKind.Changed),
+            ("deletes", totals.Deleted, ChangeKind.Deleted),
         ];
-        var named = new AbbreviatedList(names, totals.Kept).ToString();
-        var flag = !deletesNew ? "" : $"--delete-new removes {(totals.Kept == 1 ? "it" : "them")}";
-        var inBrackets = string.Join("; ", new[] { named, flag }.Where(part => part.Length > 0));
-        Add(totals.Kept, "keeps {0} newer key", "keeps {0} newer keys", inBrackets);
-        Add(totals.Leased, "skips {0} key that hangs on a lease", "skips {0} keys that hang on leases");
-        Add(
-            totals.Ephemeral,
-            "skips {0} object that Kubernetes makes anew by itself",
-            "skips {0} objects that Kubernetes makes anew by itself"
-        );
+        var parts = writes
+            .Where(write => write.Count > 0)
+            .Select(write => $"{write.Verb} {write.Count}{Details(unlisted?.First(write.Kind) ?? [], write.Count)}")
+            .DefaultIfEmpty("there is nothing to write")
+            .ToList();
+        if (totals.Kept > 0)
+        {
+            // Existing keys come first, because DeletedAgain reports the others.
+            var keys = kept.OrderBy(key => key.Kind == ChangeKind.Deleted);
+            var hint = suggestsDeleteNew ? $"--delete-new removes {(totals.Kept == 1 ? "it" : "them")}" : "";
+            parts.Add($"keeps {Count(totals.Kept, "newer key", "newer keys")}{Details(keys, totals.Kept, hint)}");
+        }
+        if (totals.Leased > 0)
+            parts.Add($"skips {Count(totals.Leased, "key that hangs on a lease", "keys that hang on leases")}");
+        if (totals.Ephemeral > 0)
+            parts.Add($"skips {Count(totals.Ephemeral, "object", "objects")} that Kubernetes makes anew by itself");
         var sentence = string.Join(", ", parts);
         return $"{char.ToUpperInvariant(sentence[0])}{sentence[1..]}.";
     }
 
-    /// <summary>Keys that came back once and were deleted again, with the way to have them back.</summary>
-    public IEnumerable<string> DeletedAgain()
-    {
-        var atLeast = kept.Count < totals.Kept ? "At least " : "";
-        return kept.Where(key => key is { Kind: ChangeKind.Deleted, Position: not null })
-            .GroupBy(key => key.Position.Revision)
-            .OrderByDescending(keys => keys.Count())
-            .Take(AbbreviatedList.Max)
-            .Select(keys => (Revision: keys.Key, Count: keys.Count()))
-            .Select(keys =>
-                $"{atLeast}{keys.Count} of them {(keys.Count == 1 ? "is" : "are")} deleted again, "
-                + $"by revision {keys.Revision}: store revert {keys.Revision}"
+    /// <summary>Reports kept keys that a later revision deleted, with the command that restores them.</summary>
+    public IEnumerable<string> DeletedAgain() =>
+        kept.Where(key => key is { Kind: ChangeKind.Deleted, Position: not null })
+            .CountBy(key => key.Position.Revision)
+            .OrderByDescending(deletion => deletion.Value)
+            .Take(ExamplesMax)
+            .Select(deletion =>
+                (kept.Count < totals.Kept ? "At least " : "")
+                + $"{Count(deletion.Value, "of them is", "of them are")} deleted again, "
+                + $"by revision {deletion.Key}: store revert {deletion.Key}"
             );
-    }
 
-    void Write(long count, string verb, ChangeKind kind) =>
-        Add(count, verb + " {0}", verb + " {0}", lines?.NamesOf(kind, count).ToString() ?? "");
+    static string Count(long count, string singular, string plural) => $"{count} {(count == 1 ? singular : plural)}";
 
-    void Add(long count, string one, string many, string inBrackets = "")
+    /// <summary>Returns " (/a, /b, /c and 12 more; hint)", or nothing without examples and hint.</summary>
+    static string Details(IEnumerable<Change> examples, long total, string hint = "")
     {
-        if (count > 0)
-            parts.Add(
-                (count == 1 ? one : many).Replace("{0}", $"{count}", StringComparison.Ordinal)
-                    + (inBrackets.Length > 0 ? $" ({inBrackets})" : "")
-            );
+        var names = examples.Take(ExamplesMax).Select(change => ChangeFormat.Key(change.Key)).ToList();
+        var more = names.Count > 0 && total > names.Count ? $" and {total - names.Count} more" : "";
+        var details = new[] { string.Join(", ", names) + more, hint }.Where(part => part.Length > 0).ToList();
+        return details.Count > 0 ? $" ({string.Join("; ", details)})" : "";
     }
 }

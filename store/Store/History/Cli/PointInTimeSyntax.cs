@@ -2,18 +2,21 @@ using System.Globalization;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.Server;
+using static System.Globalization.CultureInfo;
 
 namespace Store;
 
-/// <summary>Moments as people write and read them: by the clock on their wall.</summary>
+/// <summary>Parses and formats points in time for the command line, in the local time zone.</summary>
 static class PointInTimeSyntax
 {
+    const string Date = "yyyy-MM-dd";
+
     static readonly string[] TimesOfDay = ["H:mm", "H:mm:ss"];
 
-    /// <summary>No others: 10.30 is half past ten to some, and the 30th of October to a parser that guesses.</summary>
+    /// <summary>Exact formats only: a lenient parser would read 10.30 as October 30.</summary>
     static readonly string[] Times =
     [
-        "yyyy-MM-dd",
+        Date,
         "yyyy-MM-dd'T'HH:mmK",
         "yyyy-MM-dd'T'HH:mm:ssK",
         "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK",
@@ -21,90 +24,64 @@ static class PointInTimeSyntax
         "yyyy-MM-dd HH:mm:ssK",
     ];
 
-    /// <summary>48212, 10m, 2d, 2026-11-27T20:34:00, the same in UTC with a Z, or the last 20:34 that there
-    /// was.</summary>
-    /// <param name="isOfYesterday">That time of day is still to come today.</param>
-    public static PointInTime Parse(string flag, string text, DateTimeOffset now, out bool isOfYesterday)
+    /// <summary>Parses 48212, 10m, 2d, 2026-11-27T20:34:00, the same in UTC with a Z, or the most recent 20:34. Returns
+    /// null for anything else.</summary>
+    /// <param name="isYesterday">The text is a time of day that has not occurred yet today.</param>
+    public static PointInTime? Parse(string text, out bool isYesterday)
     {
-        isOfYesterday = false;
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var revision))
+        isYesterday = false;
+        if (long.TryParse(text, NumberStyles.None, InvariantCulture, out var revision))
             return new() { Revision = revision };
-        if (Age(text) is { } age)
+        if (ParseAge(text) is { } age)
             return new() { AgeMs = (long)age.TotalMilliseconds };
-        if (TimeOnly.TryParseExact(text, TimesOfDay, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
+        if (ParseTimeOfDay(text) is { } timeOfDay)
         {
-            var last = DateOnly.FromDateTime(now.LocalDateTime).ToDateTime(time, DateTimeKind.Local);
-            isOfYesterday = last > now.LocalDateTime;
-            return At(new(isOfYesterday ? last.AddDays(-1) : last));
+            var today = DateTime.Today + timeOfDay.ToTimeSpan();
+            isYesterday = today > DateTime.Now;
+            return At(new(isYesterday ? today.AddDays(-1) : today));
         }
-        return DateTimeOffset.TryParseExact(
-            text,
-            Times,
-            CultureInfo.InvariantCulture,
-            DateTimeStyles.AssumeLocal,
-            out var moment
-        )
-            ? At(moment)
-            : throw new ConfigurationException(
-                $"{flag} must be a revision (48212), an age (10m, 2h, 3d) or a time (2026-11-27T20:34:00Z),"
-                    + $" not '{text}'"
-            );
+        return DateTimeOffset.TryParseExact(text, Times, InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
+            ? At(time)
+            : null;
     }
 
-    /// <summary>Whether a text is one at all.</summary>
-    public static bool Is(string text)
-    {
-        try
-        {
-            _ = Parse("", text, DateTimeOffset.Now, out _);
-            return true;
-        }
-        catch (ConfigurationException)
-        {
-            return false;
-        }
-    }
+    public static bool IsValid(string text) => Parse(text, out _) is not null;
 
-    /// <summary>A shell makes two words of a day and a time. The second one would be taken for a key.</summary>
-    /// <exception cref="ConfigurationException">It has done so.</exception>
-    public static void RequireOneWord(IReadOnlyList<string> words)
+    /// <summary>The shell splits an unquoted date and time, and the time would be taken for a key.</summary>
+    public static void RejectSplitTime(IReadOnlyList<string> words)
     {
-        for (var i = 1; i < words.Count; i++)
-        {
-            var day = words[i - 1][(words[i - 1].IndexOf('=', StringComparison.Ordinal) + 1)..];
+        foreach (var (date, next) in words.Zip(words.Skip(1)))
             if (
-                DateOnly.TryParseExact(day, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out _)
-                && TimeOnly.TryParseExact(
-                    words[i],
-                    TimesOfDay,
-                    CultureInfo.InvariantCulture,
-                    DateTimeStyles.None,
-                    out var time
-                )
+                DateOnly.TryParseExact(date, Date, InvariantCulture, DateTimeStyles.None, out _)
+                && ParseTimeOfDay(next) is { } time
             )
                 throw new ConfigurationException(
-                    $"write day and time as one word: {day}T{time.ToString("HH:mm:ss", CultureInfo.InvariantCulture)}"
+                    $"write day and time as one word: {date}T{time.ToString("HH:mm:ss", InvariantCulture)}"
                 );
-        }
     }
 
-    /// <summary>The day only where it is another.</summary>
-    public static string Time(long timeMs, DateTimeOffset now)
+    /// <summary>Omits today's date. Zero is an unknown time.</summary>
+    public static string Format(long timeMs)
     {
         if (timeMs == 0)
             return "?";
         var time = DateTimeOffset.FromUnixTimeMilliseconds(timeMs).LocalDateTime;
-        return time.ToString(
-            time.Date == now.LocalDateTime.Date ? "HH:mm:ss" : "yyyy-MM-dd'T'HH:mm:ss",
-            CultureInfo.InvariantCulture
-        );
+        return time.ToString(time.Date == DateTime.Today ? "HH:mm:ss" : "yyyy-MM-dd'T'HH:mm:ss", InvariantCulture);
     }
+
+    public static string Format(ResolvedRevision resolved) =>
+        resolved.Source == Source.Backup
+            ? $"{resolved.Revision} ({Format(resolved.TimeMs)}, from backup {resolved.Backup})"
+            : $"{resolved.Revision} ({Format(resolved.TimeMs)})";
 
     static PointInTime At(DateTimeOffset time) => new() { TimeMs = time.ToUnixTimeMilliseconds() };
 
-    static TimeSpan? Age(string text) =>
+    static TimeOnly? ParseTimeOfDay(string text) =>
+        TimeOnly.TryParseExact(text, TimesOfDay, InvariantCulture, DateTimeStyles.None, out var time) ? time : null;
+
+    static TimeSpan? ParseAge(string text) =>
         text.EndsWith('d')
-        && int.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var days)
+        && int.TryParse(text[..^1], NumberStyles.None, InvariantCulture, out var days)
         && days <= TimeSpan.MaxValue.Days
             ? TimeSpan.FromDays(days)
         : GoDuration.Parse(text) is { } age && age >= TimeSpan.Zero ? age

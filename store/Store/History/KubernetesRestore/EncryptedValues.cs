@@ -8,86 +8,63 @@ using Store.Server;
 namespace Store;
 
 /// <summary>
-/// Values that an API server has encrypted begin with the name of its key: k8s:enc:aescbc:v1:key1:. One that names
-/// another key than its neighbours of today may be unreadable, and an API server that cannot read one Secret lists
-/// none of them.
+/// Checks the encrypted values of a restore plan. Their header names the API server's key, as in
+/// k8s:enc:aescbc:v1:key1:. After a key rotation the API server may be unable to decrypt an old value, and a single
+/// such Secret makes every list of Secrets fail.
 /// </summary>
-static class EncryptedValues
+sealed class EncryptedValues
 {
-    const int PartsOfHeader = 5;
+    const int HeaderParts = 5;
 
-    /// <summary>Before they are put back as they were.</summary>
-    /// <exception cref="ConfigurationException">The API server has another key by now.</exception>
-    public static async Task CheckAsync(HistoryQuestion asked, IReadOnlySet<(string Folder, string Header)> headers)
+    readonly HashSet<(string Prefix, string Header)> headers = [];
+
+    public void Add(IEnumerable<Change> changes)
     {
-        foreach (var (folder, header) in headers)
-            if (await HeaderOfNeighboursAsync(asked, folder) is { } today && today != header)
+        foreach (var change in changes)
+            if (change.After is { } after && HeaderOf(after.Value) is { } header)
+                headers.Add((ResourcePrefix(change.Key), header));
+    }
+
+    /// <exception cref="ConfigurationException">The API server now encrypts with another key.</exception>
+    public async Task RequireCurrentKeyAsync(HistoryConnection connection)
+    {
+        foreach (var (prefix, header) in headers)
+            if (await CurrentHeaderAsync(connection, prefix) is { } current && current != header)
                 throw new ConfigurationException(
-                    $"what was below {ControlCharacters.Escape(folder)} is encrypted with {header}, and what is"
-                        + $" there now with {today}: "
+                    $"what was below {ControlCharacters.Escape(prefix)} is encrypted with {header}, and what is"
+                        + $" there now with {current}: "
                         + "the API server may not be able to read it, nor anything beside it. Nothing was written"
                 );
     }
 
-    /// <summary>Notes with what the values of a folder are encrypted.</summary>
-    public static void Note(ISet<(string Folder, string Header)> headers, IEnumerable<Change> changes)
-    {
-        foreach (var change in changes)
-            if (change.After is { } after && HeaderOf(after.Value) is { } header)
-                headers.Add((FolderOf(change.Key), header));
-    }
-
-    /// <summary>All that is needed of it to tell about it.</summary>
-    public static Change WithoutValues(Change change) => new() { Key = change.Key, Kind = change.Kind };
-
-    /// <summary>How to put back what only the API server can read: a command for each folder.</summary>
-    public static IEnumerable<string> WaysBack(HistoryQuestion asked, IReadOnlyCollection<Change> changes, long then)
-    {
-        if (changes.Count == 0)
-            yield break;
-        yield return $"{changes.Count} left out that the API server has encrypted. If it still has the key, this puts"
-            + " them back:";
-        foreach (var folder in changes.GroupBy(change => ParentOf(change.Key.ToStringUtf8())))
-        {
-            var isWhole = folder.Key.StartsWith(asked.Name, StringComparison.Ordinal);
-            var place = ShellQuoting.Of(isWhole ? folder.Key : asked.Name);
-            var prefix = !isWhole && asked.Given.Has("prefix") ? " --prefix" : "";
-            var deleted = folder.All(change => change.Kind == ChangeKind.Created) ? " --only-deleted" : "";
-            yield return $"store restore {place}{prefix} --to {then}{deleted} --raw";
-        }
-    }
-
-    static string ParentOf(string key) => key[..(key.LastIndexOf('/') + 1)];
-
-    /// <summary>/registry/secrets/ of /registry/secrets/default/name.</summary>
-    static string FolderOf(ByteString key) => string.Join('/', key.ToStringUtf8().Split('/').Take(3)) + "/";
+    /// <summary>Returns /registry/secrets/ for /registry/secrets/default/name.</summary>
+    static string ResourcePrefix(ByteString key) => string.Join('/', key.ToStringUtf8().Split('/').Take(3)) + "/";
 
     static string? HeaderOf(ByteString value)
     {
         if (!KubernetesObject.IsEncrypted(value))
             return null;
         var end = 0;
-        for (var parts = 0; parts < PartsOfHeader && end < value.Length; end++)
+        for (var parts = 0; parts < HeaderParts && end < value.Length; end++)
             parts += value[end] == ':' ? 1 : 0;
         return ControlCharacters.Escape(Encoding.UTF8.GetString(value.Span[..end]));
     }
 
-    /// <summary>Null where there are none that tell.</summary>
-    static async Task<string?> HeaderOfNeighboursAsync(HistoryQuestion asked, string folder)
+    /// <summary>Reads the newest value, because older ones can predate a rotation. Null if there is none.</summary>
+    static async Task<string?> CurrentHeaderAsync(HistoryConnection connection, string prefix)
     {
         var request = new RangeRequest
         {
-            Key = ByteString.CopyFromUtf8(folder),
-            RangeEnd = HistoryQuestion.EndOf(ByteString.CopyFromUtf8(folder)),
-            // The newest: after a change of keys older ones may still stand there as they were.
+            Key = ByteString.CopyFromUtf8(prefix),
+            RangeEnd = KeySelection.PrefixEnd(ByteString.CopyFromUtf8(prefix)),
             SortTarget = RangeRequest.Types.SortTarget.Mod,
             SortOrder = RangeRequest.Types.SortOrder.Descend,
             Limit = 1,
         };
-        var found = await asked.Client.AskAsync(
+        var response = await connection.Member.AskAsync(
             (channel, headers) => new KV.KVClient(channel).RangeAsync(request, headers).ResponseAsync,
             CancellationToken.None
         );
-        return found.Kvs is [var newest] ? HeaderOf(newest.Value) ?? "no key" : null;
+        return response.Kvs is [var newest] ? HeaderOf(newest.Value) ?? "no key" : null;
     }
 }

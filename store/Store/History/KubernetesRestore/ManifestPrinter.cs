@@ -3,18 +3,23 @@ using System.Text.Json.Nodes;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.Server;
-using Store.State;
 
 namespace Store;
 
 /// <summary>
-/// `store restore` of keys that a Kubernetes keeps: prints the objects for `kubectl apply`, which goes through
-/// admission, quotas and the controllers as any change does. Writes nothing.
+/// `store restore` for Kubernetes objects. It writes nothing, and prints manifests for `kubectl apply`, so that the
+/// restore passes through admission, quotas and controllers like any other change.
 /// </summary>
-static class ManifestPrinter
+sealed class ManifestPrinter(
+    HistoryConnection connection,
+    ObjectFilter filter,
+    RestoreRequest request,
+    TextWriter output,
+    TextWriter error
+)
 {
-    /// <summary>What others live in, are of, or are started with. All else comes after them.</summary>
-    static readonly string[] First =
+    /// <summary>Kinds that other objects depend on, in the order in which to apply them.</summary>
+    static readonly string[] AppliedFirst =
     [
         "Namespace",
         "CustomResourceDefinition",
@@ -31,183 +36,197 @@ static class ManifestPrinter
         "Service",
     ];
 
-    /// <summary>Whether the command is about such keys alone.</summary>
-    public static bool AreMeant(HistoryQuestion asked) =>
-        !asked.Given.Has("raw") && KubernetesKeys.Contains(asked.Key.Span);
+    readonly ObjectSelection selection = new(filter);
+    readonly List<(string Key, ChangeKind Kind)> encrypted = [];
+    long ephemeral;
+    int unknownFields;
 
-    public static async Task<int> PrintAsync(HistoryQuestion asked, RestoreRequest request)
+    /// <summary>Valid after the first response, see <see cref="HistoryConnection.RestoreAsync"/>.</summary>
+    long Revision => request.To.Revision;
+
+    /// <returns>The exit code.</returns>
+    public async Task<int> PrintAsync()
     {
-        // What is being deleted counts as deleted here, and as there in the store.
+        await SelectAsync();
+        var objects = selection.Objects;
+        var crds = await RequiredCrds.AddAsync(connection, objects, request.To);
+        var unserved = await new ServedVersions(connection).ConvertAsync(objects);
+        var volumes = new VolumeBindings(connection, objects);
+        foreach (var restored in objects.OrderBy(ApplyOrder))
+            await PrintAsync(restored, volumes);
+        ReportTotals();
+        ReportOmitted(unserved);
+        foreach (var name in crds.Missing)
+            Report($"Left out, since their definition is gone, and was gone then: {name}");
+        if (crds.AreRestored)
+            Report("Apply it twice: the first time makes the definitions, the second time what is of them.");
+        return objects.Count > 0 || encrypted.Count == 0 ? 0 : 1;
+    }
+
+    async Task SelectAsync()
+    {
+        // The selection applies --only-deleted, because a terminating object counts as deleted although its key exists.
         (request.DryRun, request.OnlyDeleted) = (true, false);
-        var (chosen, encrypted, remade) = (new ObjectSelection(asked), new List<Change>(), 0L);
-        var deleted = new List<(Change Change, JsonObject Found)>();
-        await foreach (var answer in asked.AskAsync((history, headers) => history.Restore(request, headers)))
+        var terminating = new List<(Change Change, JsonObject Resource)>();
+        await foreach (var response in connection.RestoreAsync(request))
         {
-            if (answer.To is { } to)
-                request.To = new() { Revision = to.Revision };
-            remade += answer.Totals?.Ephemeral ?? 0;
-            foreach (var change in answer.Changes.Where(change => change.After is not null))
+            ephemeral += response.Totals?.Ephemeral ?? 0;
+            foreach (var change in response.Changes)
             {
-                if (KubernetesObject.IsEncrypted(change.After.Value))
-                {
-                    if (
-                        IsWanted(asked, NamespaceIn(change.Key.ToStringUtf8()))
-                        && (change.Kind == ChangeKind.Created || !asked.Given.Has("only-deleted"))
-                    )
-                        encrypted.Add(EncryptedValues.WithoutValues(change));
-                }
-                else if (
-                    KubernetesObject.Read(change.After.Value, KubernetesObject.NodesMax, out var isTooLarge)
-                    is not { } found
-                )
-                {
-                    if (isTooLarge && IsWanted(asked, NamespaceIn(change.Key.ToStringUtf8())))
-                        TellTooLarge(asked, change.Key.ToStringUtf8(), request.To.Revision);
-                }
-                else if (!IsWanted(asked, NamespaceOf(found)))
+                if (change.After is null || Decode(change) is not { } resource || !filter.Includes(resource))
                     continue;
-                else if (ObjectSelection.IsBeingDeleted(found))
-                    deleted.Add((change, found));
+                if (ObjectSelection.IsTerminating(resource))
+                    terminating.Add((change, resource));
                 else
-                    chosen.Add(change, found);
+                    selection.Add(change, resource);
             }
         }
-        // Not before the first answer has ended: a client has one question to the backups at a time.
-        foreach (var (change, last) in deleted)
-            chosen.Add(change, await BeforeAsync(asked, change, request.To.Revision) ?? last);
-        var undefined = await chosen.Definitions.CompleteAsync(asked, chosen.All, request.To);
-        await chosen.ConvertAsync();
-        var (unknown, isLarge) = (0, false);
-        foreach (var found in chosen.All.OrderBy(OrderOf))
-        {
-            unknown += await PrintAsync(asked, found, chosen, request.To.Revision);
-            isLarge |= IsLarge(found);
-        }
-        Tell(asked, chosen, isLarge);
-        if (remade > 0)
-            Tell(
-                asked,
-                "Pods, endpoints, events and the like are left out: Kubernetes makes them anew. One made by"
-                    + $" hand: store show KEY --at {request.To.Revision}"
-            );
-        foreach (var line in EncryptedValues.WaysBack(asked, encrypted, request.To.Revision))
-            Tell(asked, line);
-        foreach (var (name, key) in chosen.OfUnknownKind)
-        {
-            Tell(asked, $"Left out, since its kind is newer than this store: {name}. This puts it back as it was:");
-            Tell(asked, $"store restore {ShellQuoting.Of(key)} --to {request.To.Revision} --raw");
-        }
-        foreach (var (name, key) in chosen.OfUnservedVersion)
-        {
-            Tell(asked, $"Omitted because its version is not served: {name}. To restore it as it was stored, run:");
-            Tell(asked, $"store restore {ShellQuoting.Of(key)} --to {request.To.Revision} --raw");
-        }
-        if (unknown > 0)
-            Tell(
-                asked,
-                $"Left out, since this store does not know them: {unknown} fields of a newer Kubernetes. store"
-                    + " show has them."
-            );
-        foreach (var name in undefined)
-            Tell(asked, $"Left out, since their definition is gone, and was gone then: {name}");
-        if (chosen.Definitions.AreNew)
-            Tell(asked, "Apply it twice: the first time makes the definitions, the second time what is of them.");
-        return chosen.All.Count > 0 || encrypted.Count == 0 ? 0 : 1;
+        // This must wait for the end of the plan: a client can run only one query against backups at a time.
+        foreach (var (change, last) in terminating)
+            selection.Add(change, await LastLiveVersionAsync(change) ?? last);
     }
 
-    /// <returns>How many unknown fields it had.</returns>
-    static async Task<int> PrintAsync(HistoryQuestion asked, JsonObject found, ObjectSelection chosen, long revision)
+    /// <summary>Returns null for a value that cannot be decoded, and records or reports the reason.</summary>
+    JsonObject? Decode(Change change)
     {
-        await asked.Out.WriteLineAsync("---");
-        if (chosen.IsChanged(found))
-            Note(asked, "It is there, and was changed since. This sets it back.");
-        if (chosen.IsLeaving(found))
-        {
-            Note(asked, "It is being deleted now. Apply this again once it is gone.");
-            foreach (var line in VolumeBindings.WaysToKeep(found))
-                Tell(asked, line);
-        }
-        foreach (var line in await chosen.Volumes.PrepareAsync(found))
-            Tell(asked, line);
-        if (found["kind"]!.ToString() == "Service" && ServiceAddresses.RemoveChosen(found) is { Count: > 0 } addresses)
-            Note(asked, $"Left out, since Kubernetes had chosen it: {string.Join(", ", addresses)}.");
-        ServerManagedFields.Remove(found);
-        var unknown = ServerManagedFields.RemoveUnknown(found);
-        if (YamlWriter.Write(found) is { } yaml)
-            await asked.Out.WriteAsync(yaml);
-        else
-            TellTooLarge(asked, chosen.KeyOf(found), revision);
-        return unknown;
-    }
-
-    static void TellTooLarge(HistoryQuestion asked, string key, long revision)
-    {
-        Tell(asked, $"Omitted because it is too large to show as YAML: {key}. To restore it as it was stored, run:");
-        Tell(asked, $"store restore {ShellQuoting.Of(key)} --to {revision} --raw");
-    }
-
-    /// <summary>kubectl apply notes all of an object in an annotation, and Kubernetes takes no more than 256 KiB of
-    /// those.</summary>
-    static bool IsLarge(JsonObject found) => Encoding.UTF8.GetByteCount(found.ToJsonString()) > 250 << 10;
-
-    static int OrderOf(JsonObject found) =>
-        Array.IndexOf(First, found["kind"]!.ToString()) is >= 0 and var order ? order : First.Length;
-
-    static bool IsWanted(HistoryQuestion asked, string? ofNamespace) =>
-        asked.Given.TextOrNull("namespace") is not { } wanted || wanted == ofNamespace;
-
-    /// <summary>A namespace is in itself.</summary>
-    static string? NamespaceOf(JsonObject found) =>
-        found["metadata"].Field(found["kind"]!.ToString() == "Namespace" ? "name" : "namespace")?.ToString();
-
-    /// <summary>/registry/secrets/NAMESPACE/name: of what cannot be read.</summary>
-    static string? NamespaceIn(string key) => key.Split('/') is [.., var name, _] ? name : null;
-
-    static void Tell(HistoryQuestion asked, ObjectSelection chosen, bool isLarge)
-    {
-        var apply = isLarge ? "kubectl apply --server-side --force-conflicts -f -" : "kubectl apply -f -";
-        if (chosen.All.Count == 0)
-            Tell(asked, "There is nothing to put back.");
-        else
-            Note(asked, $"{chosen.All.Count} to put back: pipe this into {apply}. Nothing was written.");
-        if (isLarge)
-            Tell(asked, $"Some are too large for an ordinary kubectl apply. This takes them: {apply}");
-        if (chosen.Changed is > 0 and var changed)
-            Tell(asked, $"Changed since, and set back by this: {changed}. --only-deleted leaves those as they are.");
-        if (chosen.Leaving is > 0 and var leaving)
-            Tell(asked, $"Being deleted now: {leaving}. Apply this again once they are gone.");
-        if (chosen.Children > 0)
-            Tell(asked, $"{chosen.Children} left out: their owners make them anew. --children prints them, too.");
-        if (chosen.EndedJobs > 0)
-            Tell(asked, $"Jobs left out, since they had ended and would run again: {chosen.EndedJobs}.");
-    }
-
-    /// <summary>For people. kubectl takes the comments, so whoever pipes reads them beside.</summary>
-    static void Tell(HistoryQuestion asked, string text)
-    {
-        Note(asked, text);
-        if (Console.IsOutputRedirected)
-            asked.Notes.WriteLine(ControlCharacters.Escape(text));
-    }
-
-    /// <summary>As a comment, so that all of the output can be piped. It stays one whatever an object's author has
-    /// written into it: what is behind the end of a line would be applied with the rights of who restores.</summary>
-    static void Note(HistoryQuestion asked, string text) => asked.Out.WriteLine("# " + ControlCharacters.Escape(text));
-
-    /// <summary>The last version before a deletion says that it is being deleted: this is the newest one before that.
-    /// Null where there is none any more.</summary>
-    static async Task<JsonObject?> BeforeAsync(HistoryQuestion asked, Change change, long revision)
-    {
-        var request = new ChangesRequest
-        {
-            Key = change.Key,
-            Before = new() { Revision = revision + 1 },
-            WithBackups = true,
-        };
-        await foreach (var answer in asked.AskAsync((history, headers) => history.Changes(request, headers)))
-        foreach (var earlier in answer.Changes.Where(earlier => earlier.After is not null))
-            if (KubernetesObject.Read(earlier.After.Value) is { } version && !ObjectSelection.IsBeingDeleted(version))
-                return version;
+        var key = change.Key.ToStringUtf8();
+        var resource = KubernetesObject.Read(change.After.Value, KubernetesObject.NodesMax, out var isTooLarge);
+        if (resource is not null || !filter.Includes(key))
+            return resource;
+        if (isTooLarge)
+            ReportTooLarge(key);
+        if (KubernetesObject.IsEncrypted(change.After.Value) && (change.Before is null || !filter.OnlyDeleted))
+            encrypted.Add((key, change.Kind));
         return null;
     }
+
+    /// <summary>Returns the newest version without a deletionTimestamp, or null if it was compacted.</summary>
+    async Task<JsonObject?> LastLiveVersionAsync(Change change)
+    {
+        var earlier = new ChangesRequest
+        {
+            Key = change.Key,
+            Before = new() { Revision = Revision + 1 },
+            WithBackups = true,
+        };
+        return await connection
+            .ChangesAsync(earlier)
+            .SelectMany(response => response.Changes)
+            .Select(version => version.After is null ? null : KubernetesObject.Read(version.After.Value))
+            .FirstOrDefaultAsync(resource => resource is not null && !ObjectSelection.IsTerminating(resource));
+    }
+
+    async Task PrintAsync(RestoredObject restored, VolumeBindings volumes)
+    {
+        var resource = restored.Resource;
+        await output.WriteLineAsync("---");
+        if (restored.State == ObjectState.Changed)
+            Comment("It is there, and was changed since. This sets it back.");
+        if (restored.State == ObjectState.Terminating)
+        {
+            Comment("It is being deleted now. Apply this again once it is gone.");
+            Report([.. VolumeBindings.RetainInstructions(resource)]);
+        }
+        Report([.. await volumes.PrepareAsync(restored)]);
+        if (resource.Kind() == "Service" && ServiceAddresses.RemoveAllocated(resource) is { Count: > 0 } addresses)
+            Comment($"Left out, since Kubernetes had chosen it: {string.Join(", ", addresses)}.");
+        ServerManagedFields.Remove(resource);
+        unknownFields += ServerManagedFields.RemoveUnknown(resource);
+        if (YamlWriter.Write(resource) is { } yaml)
+            await output.WriteAsync(yaml);
+        else
+            ReportTooLarge(restored.Key);
+    }
+
+    static int ApplyOrder(RestoredObject restored) =>
+        Array.IndexOf(AppliedFirst, restored.Resource.Kind()) is >= 0 and var order ? order : AppliedFirst.Length;
+
+    void ReportTotals()
+    {
+        var objects = selection.Objects;
+        // Client-side apply copies the object into an annotation, and annotations are limited to 256 KiB.
+        var isLarge = objects.Any(restored => Encoding.UTF8.GetByteCount(restored.Resource.ToJsonString()) > 250 << 10);
+        var apply = isLarge ? "kubectl apply --server-side --force-conflicts -f -" : "kubectl apply -f -";
+        if (objects.Count == 0)
+            Report("There is nothing to put back.");
+        else
+            Comment($"{objects.Count} to put back: pipe this into {apply}. Nothing was written.");
+        if (isLarge)
+            Report($"Some are too large for an ordinary kubectl apply. This takes them: {apply}");
+        if (objects.Count(restored => restored.State == ObjectState.Changed) is > 0 and var changed)
+            Report($"Changed since, and set back by this: {changed}. --only-deleted leaves those as they are.");
+        if (objects.Count(restored => restored.State == ObjectState.Terminating) is > 0 and var terminating)
+            Report($"Being deleted now: {terminating}. Apply this again once they are gone.");
+    }
+
+    void ReportOmitted(IEnumerable<RestoredObject> unserved)
+    {
+        if (selection.Children > 0)
+            Report($"{selection.Children} left out: their owners make them anew. --children prints them, too.");
+        if (selection.FinishedJobs > 0)
+            Report($"Jobs left out, since they had ended and would run again: {selection.FinishedJobs}.");
+        if (ephemeral > 0)
+            Report(
+                "Pods, endpoints, events and the like are left out: Kubernetes makes them anew. One made by"
+                    + $" hand: store show KEY --at {Revision}"
+            );
+        ReportEncrypted();
+        foreach (var restored in selection.OfUnknownKind)
+            Report(
+                $"Left out, since its kind is newer than this store: {restored.Title}. This puts it back as it was:",
+                RawRestore(restored.Key)
+            );
+        foreach (var restored in unserved)
+            Report(
+                $"Omitted because its version is not served: {restored.Title} ({restored.Resource["apiVersion"]})."
+                    + " To restore it as it was stored, run:",
+                RawRestore(restored.Key)
+            );
+        if (unknownFields > 0)
+            Report(
+                $"Left out, since this store does not know them: {unknownFields} fields of a newer Kubernetes. store"
+                    + " show has them."
+            );
+    }
+
+    /// <summary>Prints one command for each directory of values that only the API server can decrypt.</summary>
+    void ReportEncrypted()
+    {
+        if (encrypted.Count > 0)
+            Report(
+                $"{encrypted.Count} left out that the API server has encrypted. If it still has the key, this puts"
+                    + " them back:"
+            );
+        foreach (var directory in encrypted.GroupBy(value => value.Key[..(value.Key.LastIndexOf('/') + 1)]))
+        {
+            var isSelected = directory.Key.StartsWith(filter.Keys.Name, StringComparison.Ordinal);
+            var name = ShellQuoting.Quote(isSelected ? directory.Key : filter.Keys.Name);
+            var prefix = !isSelected && filter.Keys.HasPrefixFlag ? " --prefix" : "";
+            var onlyDeleted = directory.All(value => value.Kind == ChangeKind.Created) ? " --only-deleted" : "";
+            Report($"store restore {name}{prefix} --to {Revision}{onlyDeleted} --raw");
+        }
+    }
+
+    void ReportTooLarge(string key) =>
+        Report(
+            $"Omitted because it is too large to show as YAML: {key}. To restore it as it was stored, run:",
+            RawRestore(key)
+        );
+
+    string RawRestore(string key) => $"store restore {ShellQuoting.Quote(key)} --to {Revision} --raw";
+
+    /// <summary>Writes comments, and repeats them on stderr if the output is piped.</summary>
+    void Report(params ReadOnlySpan<string> lines)
+    {
+        foreach (var line in lines)
+        {
+            Comment(line);
+            if (Console.IsOutputRedirected)
+                error.WriteLine(ControlCharacters.Escape(line));
+        }
+    }
+
+    /// <summary>Escapes line breaks: through them, an object's author could inject a manifest that is applied with the
+    /// permissions of the user who restores.</summary>
+    void Comment(string text) => output.WriteLine("# " + ControlCharacters.Escape(text));
 }

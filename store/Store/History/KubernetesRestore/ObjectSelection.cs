@@ -4,130 +4,86 @@ using Store.Server;
 
 namespace Store;
 
-/// <summary>Which objects of then are put back, and how many are not, by reason.</summary>
-sealed class ObjectSelection(HistoryQuestion asked)
+/// <summary>The options of `store restore` that select Kubernetes objects.</summary>
+sealed record ObjectFilter(KeySelection Keys, string? Namespace, bool OnlyDeleted, bool Children)
 {
-    readonly HashSet<JsonObject> changed = [],
-        leaving = [];
+    /// <summary>A namespace counts as being in itself.</summary>
+    public bool Includes(JsonObject resource) =>
+        Namespace is null
+        || Namespace == resource["metadata"].Field(resource.Kind() == "Namespace" ? "name" : "namespace")?.ToString();
 
-    readonly bool withChildren = asked.RangeEnd.IsEmpty || asked.Given.Has("children");
+    /// <summary>For a value that cannot be decoded, whose key is like /registry/secrets/NAMESPACE/name.</summary>
+    public bool Includes(string key) => Namespace is null || (key.Split('/') is [.., var name, _] && name == Namespace);
+}
 
-    readonly Dictionary<JsonObject, string> keys = [];
+/// <summary>Decides which objects to restore, and counts the omitted ones by reason.</summary>
+sealed class ObjectSelection(ObjectFilter filter)
+{
+    public List<RestoredObject> Objects { get; } = [];
 
-    public List<JsonObject> All { get; } = [];
+    /// <summary>Only their metadata could be decoded, and kubectl would apply just that.</summary>
+    public List<RestoredObject> OfUnknownKind { get; } = [];
 
-    public RequiredCrds Definitions => field ??= new(keys);
-
-    public VolumeBindings Volumes { get; } = new(asked);
-
-    /// <summary>Of a controller that makes them anew.</summary>
+    /// <summary>Objects that their controller recreates.</summary>
     public int Children { get; private set; }
 
-    /// <summary>Jobs that had ended: they would run again.</summary>
-    public int EndedJobs { get; private set; }
+    /// <summary>Restored, they would run again.</summary>
+    public int FinishedJobs { get; private set; }
 
-    /// <summary>Of a newer Kubernetes. They are named, and not printed.</summary>
-    public List<(string Name, string Key)> OfUnknownKind { get; } = [];
-
-    /// <summary>Stored in a version that is not served and that only the API server can convert.</summary>
-    public List<(string Name, string Key)> OfUnservedVersion { get; } = [];
-
-    public string KeyOf(JsonObject found) => keys[found];
-
-    public int Changed => All.Count(changed.Contains);
-
-    public int Leaving => All.Count(leaving.Contains);
-
-    /// <summary>It is there, and is not as it was.</summary>
-    public bool IsChanged(JsonObject found) => changed.Contains(found);
-
-    /// <summary>It is there, and is being deleted: what is applied now goes with it.</summary>
-    public bool IsLeaving(JsonObject found) => leaving.Contains(found);
-
-    /// <param name="found">As it was, from <paramref name="change"/>.</param>
-    public void Add(Change change, JsonObject found)
+    /// <param name="resource">The version to restore.</param>
+    public void Add(Change change, JsonObject resource)
     {
-        var now = change.Before is { } there ? KubernetesObject.Read(there.Value) : null;
-        var isLeaving = now is not null && IsBeingDeleted(now);
-        if (change.Kind != ChangeKind.Created && !isLeaving)
-        {
-            if (asked.Given.Has("only-deleted") || (now is not null && IsSame(now, found)))
-                return;
-            changed.Add(found);
-        }
-        if (!withChildren && IsChild(found))
-            Children++;
-        else if (IsEndedJob(found))
-            EndedJobs++;
-        // Its driver has deleted the disk with it.
-        else if (!IsMadeAnew(found) && (change.Kind != ChangeKind.Created || !VolumeBindings.WentWithItsDisk(found)))
-            Take(change, found, isLeaving);
-    }
-
-    void Take(Change change, JsonObject found, bool isLeaving)
-    {
-        // kubectl would apply what is left of it: a name.
-        if (KubernetesObject.IsOfUnknownKind(found))
-        {
-            OfUnknownKind.Add((NameOf(found), change.Key.ToStringUtf8()));
+        var current = change.Before is null ? null : KubernetesObject.Read(change.Before.Value);
+        var state =
+            change.Kind == ChangeKind.Created ? ObjectState.Deleted
+            : current is not null && IsTerminating(current) ? ObjectState.Terminating
+            : ObjectState.Changed;
+        if (state == ObjectState.Changed && (filter.OnlyDeleted || (current is not null && IsSame(current, resource))))
             return;
-        }
-        if (isLeaving)
-            leaving.Add(found);
-        All.Add(found);
-        keys[found] = change.Key.ToStringUtf8();
-        Definitions.Add(change, found);
-        Volumes.Add(change, found);
+        if (!filter.Children && !filter.Keys.IsSingleKey && IsChild(resource))
+            Children++;
+        else if (IsFinishedJob(resource))
+            FinishedJobs++;
+        else if (!IsEphemeral(resource) && !(state == ObjectState.Deleted && VolumeBindings.DeletesItsDisk(resource)))
+            (KubernetesObject.IsOfUnknownKind(resource) ? OfUnknownKind : Objects).Add(
+                new(change.Key.ToStringUtf8(), resource, state)
+                {
+                    IsStoredAsJson = change.After.Value.Span is [(byte)'{', ..],
+                }
+            );
     }
 
-    /// <summary>Converts every object to a served version, and moves those that cannot be converted to
-    /// <see cref="OfUnservedVersion"/>.</summary>
-    public async Task ConvertAsync()
-    {
-        var versions = new ServedVersions(asked, Definitions);
-        HashSet<JsonObject> unserved = [];
-        foreach (var found in All)
-            if (!await versions.TryConvertAsync(found))
-            {
-                unserved.Add(found);
-                OfUnservedVersion.Add(($"{NameOf(found)} ({found["apiVersion"]})", keys[found]));
-            }
-        All.RemoveAll(unserved.Contains);
-    }
+    public static bool IsTerminating(JsonObject resource) =>
+        resource["metadata"].Field("deletionTimestamp") is not null;
 
-    static string NameOf(JsonObject found) => $"{found["kind"]} {found["metadata"].Field("name")}";
-
-    public static bool IsBeingDeleted(JsonObject found) => found["metadata"].Field("deletionTimestamp") is not null;
-
-    /// <summary>Apart from what kubectl apply would not change either.</summary>
+    /// <summary>Ignores the fields that kubectl apply would not change either.</summary>
     static bool IsSame(JsonObject one, JsonObject other)
     {
-        var (now, then) = ((JsonObject)one.DeepClone(), (JsonObject)other.DeepClone());
-        ServerManagedFields.Remove(now);
-        ServerManagedFields.Remove(then);
-        return JsonNode.DeepEquals(now, then);
+        (one, other) = ((JsonObject)one.DeepClone(), (JsonObject)other.DeepClone());
+        ServerManagedFields.Remove(one);
+        ServerManagedFields.Remove(other);
+        return JsonNode.DeepEquals(one, other);
     }
 
-    /// <summary>A claim holds data, and nobody makes that anew. The claims of a pod (ephemeral volumes) went with
-    /// it.</summary>
-    static bool IsChild(JsonObject found) =>
-        found["metadata"].Field("ownerReferences") is JsonArray owners
+    /// <summary>No controller recreates the data of a PVC, so only those of generic ephemeral volumes count.</summary>
+    static bool IsChild(JsonObject resource) =>
+        resource["metadata"].Field("ownerReferences") is JsonArray owners
         && owners.Any(owner =>
             owner.Field("controller")?.ToString() == "true"
-            && (found["kind"]!.ToString() != "PersistentVolumeClaim" || owner.Field("kind")?.ToString() == "Pod")
+            && (resource.Kind() != "PersistentVolumeClaim" || owner.Field("kind")?.ToString() == "Pod")
         );
 
-    /// <summary>An attachment tells where a volume was needed then, and an address which Service had it.</summary>
-    static bool IsMadeAnew(JsonObject found) =>
-        found["kind"]!.ToString() == "VolumeAttachment"
+    /// <summary>These record past allocations: the node of a volume, and the address of a Service.</summary>
+    static bool IsEphemeral(JsonObject resource) =>
+        resource.Kind() == "VolumeAttachment"
         || (
-            found["kind"]!.ToString() == "IPAddress"
-            && found["apiVersion"]!.ToString().StartsWith("networking.k8s.io/", StringComparison.Ordinal)
+            resource.Kind() == "IPAddress"
+            && resource["apiVersion"]!.ToString().StartsWith("networking.k8s.io/", StringComparison.Ordinal)
         );
 
-    static bool IsEndedJob(JsonObject found) =>
-        found["kind"]!.ToString() == "Job"
-        && found["status"].Field("conditions") is JsonArray conditions
+    static bool IsFinishedJob(JsonObject resource) =>
+        resource.Kind() == "Job"
+        && resource["status"].Field("conditions") is JsonArray conditions
         && conditions.Any(condition =>
             condition.Field("type")?.ToString() is "Complete" or "Failed"
             && condition.Field("status")?.ToString() == "True"

@@ -1,77 +1,55 @@
-using System.Text.Json.Nodes;
 using Store.Protocol.History;
 using Store.Server;
 
 namespace Store;
 
-/// <summary>The definitions of the custom resources that are put back: without theirs nobody takes them.</summary>
-/// <param name="keys">The key of each restored object; receives those of the definitions that are added.</param>
-sealed class RequiredCrds(Dictionary<JsonObject, string> keys)
+/// <summary>The CustomResourceDefinitions without which the API server rejects restored custom resources.</summary>
+/// <param name="AreRestored">Some of them are restored too.</param>
+/// <param name="Missing">The names of those that exist neither now nor at the restored revision.</param>
+sealed record RequiredCrds(bool AreRestored, IReadOnlyList<string> Missing)
 {
-    const string Folder = "/registry/apiextensions.k8s.io/customresourcedefinitions/";
+    const string Kind = "CustomResourceDefinition",
+        Prefix = "/registry/apiextensions.k8s.io/customresourcedefinitions/";
 
-    /// <summary>By their names, such as things.example.com.</summary>
-    readonly Dictionary<string, List<JsonObject>> users = new(StringComparer.Ordinal);
-
-    readonly Dictionary<JsonObject, JsonObject> definitions = [];
-
-    /// <summary>Some are put back themselves.</summary>
-    public bool AreNew { get; private set; }
-
-    /// <summary>Custom resources stand below their group, in JSON: /registry/example.com/things/default/name. So do
-    /// APIServices, which Kubernetes defines itself.</summary>
-    public void Add(Change change, JsonObject found)
-    {
-        if (
-            change.After.Value.Span is not [(byte)'{', ..]
-            || found["kind"]!.ToString() == "CustomResourceDefinition"
-            || change.Key.ToStringUtf8().Split('/') is not [_, _, var group, var plural, _, ..]
-            || group == "apiregistration.k8s.io"
-            || !found["apiVersion"]!.ToString().StartsWith(group + "/", StringComparison.Ordinal)
-        )
-            return;
-        var name = $"{plural}.{group}";
-        if (!users.TryGetValue(name, out var objects))
-            users[name] = objects = [];
-        objects.Add(found);
-    }
-
-    /// <summary>Adds the definitions that are missing now to what is put back, as they were then. Takes out what has
-    /// none.</summary>
-    /// <returns>The names of definitions that were not there then, either.</returns>
-    public async Task<IReadOnlyList<string>> CompleteAsync(
-        HistoryQuestion asked,
-        List<JsonObject> objects,
-        PointInTime then
+    /// <summary>Adds deleted CRDs to the objects, and removes custom resources that have no CRD.</summary>
+    public static async Task<RequiredCrds> AddAsync(
+        HistoryConnection connection,
+        List<RestoredObject> objects,
+        PointInTime at
     )
     {
-        var restored = objects
-            .Where(found => found["kind"]!.ToString() == "CustomResourceDefinition")
-            .ToLookup(found => found["metadata"].Field("name")?.ToString(), StringComparer.Ordinal);
-        List<string> missing = [];
-        foreach (var (name, resources) in users)
+        var restored = objects.Where(one => one.Resource.Kind() == Kind).ToLookup(one => one.Name);
+        var (areRestored, missing) = (false, new List<string>());
+        foreach (var resources in objects.ToLookup(CrdName))
         {
-            var definition = restored[name].FirstOrDefault();
-            AreNew |= definition is not null;
-            definition ??= (await StoredObject.ReadAsync(asked, Folder + name, null)).Content;
-            if (definition is null && (await StoredObject.ReadAsync(asked, Folder + name, then)).Content is { } former)
+            if (resources.Key is not { } name)
+                continue;
+            var crd = restored[name].FirstOrDefault()?.Resource;
+            areRestored |= crd is not null;
+            crd ??= (await StoredObject.ReadAsync(connection, Prefix + name, at: null)).Resource;
+            if (crd is null && (await StoredObject.ReadAsync(connection, Prefix + name, at)).Resource is { } deleted)
             {
-                objects.Add(definition = former);
-                keys[former] = Folder + name;
-                AreNew = true;
+                objects.Add(new(Prefix + name, deleted, ObjectState.Deleted));
+                (crd, areRestored) = (deleted, true);
             }
-            if (definition is not null)
-                resources.ForEach(resource => definitions[resource] = definition);
-            else
+            if (crd is null)
             {
                 missing.Add(name);
-                objects.RemoveAll(resources.Contains);
+                objects.RemoveAll(resources.ToHashSet().Contains);
             }
+            foreach (var resource in resources)
+                resource.Crd = crd;
         }
-        return missing;
+        return new(areRestored, missing);
     }
 
-    /// <summary>Returns the definition that applies to a custom resource after the restore, or null for a built-in
-    /// kind. Valid after <see cref="CompleteAsync"/>.</summary>
-    public JsonObject? Of(JsonObject found) => definitions.GetValueOrDefault(found);
+    /// <summary>Returns things.example.com for /registry/example.com/things/default/name, and null for built-in kinds.
+    /// CRDs and APIServices are built in, but have such keys too.</summary>
+    static string? CrdName(RestoredObject restored) =>
+        restored.IsStoredAsJson
+        && restored.Resource.Kind() != Kind
+        && restored.Key.Split('/') is [_, _, not "apiregistration.k8s.io" and var group, var plural, _, ..]
+        && restored.Resource["apiVersion"]!.ToString().StartsWith(group + "/", StringComparison.Ordinal)
+            ? $"{plural}.{group}"
+            : null;
 }

@@ -9,28 +9,38 @@ namespace Store;
 /// </summary>
 /// <remarks>The API server registers an APIService for every group version that it serves, and a
 /// CustomResourceDefinition lists its served versions, so the store itself has the discovery information.</remarks>
-sealed class ServedVersions(HistoryQuestion asked, RequiredCrds definitions)
+sealed class ServedVersions(HistoryConnection connection)
 {
     const string ApiServices = "/registry/apiregistration.k8s.io/apiservices/";
 
     readonly Dictionary<string, bool> served = new(StringComparer.Ordinal);
 
-    /// <summary>Converts the object in place. Returns false if only the API server can convert it.</summary>
-    public async Task<bool> TryConvertAsync(JsonObject found)
+    /// <summary>Converts in place. Removes and returns the objects that only the API server can convert.</summary>
+    public async Task<IReadOnlyList<RestoredObject>> ConvertAsync(List<RestoredObject> objects)
     {
-        if (found["apiVersion"]!.ToString().Split('/') is not [var group, var version])
+        List<RestoredObject> unserved = [];
+        foreach (var restored in objects)
+            if (!await TryConvertAsync(restored.Resource, restored.Crd))
+                unserved.Add(restored);
+        objects.RemoveAll(unserved.ToHashSet().Contains);
+        return unserved;
+    }
+
+    async Task<bool> TryConvertAsync(JsonObject resource, JsonObject? definition)
+    {
+        if (resource["apiVersion"]!.ToString().Split('/') is not [var group, var version])
             return true;
-        if (definitions.Of(found) is { } definition)
-            return TryConvertCustom(found, group, version, definition);
+        if (definition is not null)
+            return TryConvertCustom(resource, group, version, definition);
         if (IsStable(version))
             return true;
         // A prerelease group version can be served for other kinds only, so evidence of a stable version comes first.
-        if (!WasWrittenAsStable(found) && await IsServedAsync(group, version))
+        if (!WasWrittenAsStable(resource) && await IsServedAsync(group, version))
             return true;
-        return TryConvertToStable(found, group);
+        return TryConvertToStable(resource, group);
     }
 
-    static bool TryConvertCustom(JsonObject found, string group, string version, JsonObject definition)
+    static bool TryConvertCustom(JsonObject resource, string group, string version, JsonObject definition)
     {
         var spec = definition["spec"];
         var versions = (spec.Field("versions") as JsonArray ?? [])
@@ -43,24 +53,25 @@ sealed class ServedVersions(HistoryQuestion asked, RequiredCrds definitions)
         if (spec.Field("conversion").Field("strategy")?.ToString() == "Webhook")
             return false;
         // This is all that the strategy None does.
-        found["apiVersion"] = $"{group}/{versions[0]}";
+        resource["apiVersion"] = $"{group}/{versions[0]}";
         return true;
     }
 
-    static bool TryConvertToStable(JsonObject found, string group)
+    static bool TryConvertToStable(JsonObject resource, string group)
     {
-        var (stable, kind) = ($"{group}/v1", found["kind"]!.ToString());
+        var (stable, kind) = ($"{group}/v1", resource.Kind());
         var converted = (group, kind) switch
         {
-            ("apiextensions.k8s.io", "CustomResourceDefinition") => CrdConversion.TryConvertToV1(found),
+            ("apiextensions.k8s.io", "CustomResourceDefinition") => CrdConversion.TryConvertToV1(resource),
             ("apiregistration.k8s.io", "APIService") => true,
             // An empty selector matches no pod in v1beta1 and every pod in v1.
-            ("policy", "PodDisruptionBudget") when found["spec"].Field("selector") is JsonObject { Count: 0 } => false,
+            ("policy", "PodDisruptionBudget") when resource["spec"].Field("selector") is JsonObject { Count: 0 } =>
+                false,
             _ => KubernetesSchema.MessageOf(stable, kind) is { } message
-                && found.All(field => field.Key is "apiVersion" or "kind" or "status" || Fits(field, message)),
+                && resource.All(field => field.Key is "apiVersion" or "kind" or "status" || Fits(field, message)),
         };
         if (converted)
-            found["apiVersion"] = stable;
+            resource["apiVersion"] = stable;
         return converted;
     }
 
@@ -91,8 +102,8 @@ sealed class ServedVersions(HistoryQuestion asked, RequiredCrds definitions)
     static bool IsStable(string version) =>
         !version.Contains("alpha", StringComparison.Ordinal) && !version.Contains("beta", StringComparison.Ordinal);
 
-    static bool WasWrittenAsStable(JsonObject found) =>
-        found["metadata"].Field("managedFields") is JsonArray managers
+    static bool WasWrittenAsStable(JsonObject resource) =>
+        resource["metadata"].Field("managedFields") is JsonArray managers
         && managers.Any(manager =>
             manager.Field("apiVersion")?.ToString() is { } used && IsStable(used.Split('/')[^1])
         );
@@ -101,7 +112,7 @@ sealed class ServedVersions(HistoryQuestion asked, RequiredCrds definitions)
     {
         var name = $"{version}.{group}";
         if (!served.TryGetValue(name, out var isServed))
-            served[name] = isServed = (await StoredObject.ReadAsync(asked, ApiServices + name, null)).IsThere;
+            served[name] = isServed = (await StoredObject.ReadAsync(connection, ApiServices + name, null)).Exists;
         return isServed;
     }
 }

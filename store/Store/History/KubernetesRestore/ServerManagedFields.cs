@@ -3,12 +3,12 @@ using Store.Server;
 
 namespace Store;
 
-/// <summary>What ties an object to its time: Kubernetes would refuse it, or delete it again.</summary>
+/// <summary>Removes the fields that would make Kubernetes reject a restored object, or delete it again.</summary>
 static class ServerManagedFields
 {
     /// <summary>The API server gives these anew. The owners of then are known by their uids: the garbage collector
     /// deletes what names one that is gone.</summary>
-    static readonly string[] OfMetadata =
+    static readonly string[] MetadataFields =
     [
         "uid",
         "resourceVersion",
@@ -22,7 +22,7 @@ static class ServerManagedFields
     ];
 
     /// <summary>With these a claim counts as bound already, and is given up as lost.</summary>
-    static readonly string[] OfAnnotations =
+    static readonly string[] BindingAnnotations =
     [
         "pv.kubernetes.io/bind-completed",
         "pv.kubernetes.io/bound-by-controller",
@@ -30,7 +30,7 @@ static class ServerManagedFields
     ];
 
     /// <summary>Kubernetes gives a Job a selector and labels by its uid, and refuses those of another one.</summary>
-    static readonly string[] OfJobs =
+    static readonly string[] JobLabels =
     [
         "batch.kubernetes.io/controller-uid",
         "batch.kubernetes.io/job-name",
@@ -38,41 +38,41 @@ static class ServerManagedFields
         "job-name",
     ];
 
-    public static void Remove(JsonObject found)
+    public static void Remove(JsonObject resource)
     {
-        found.Remove("status");
-        if (found["metadata"] is JsonObject metadata)
+        resource.Remove("status");
+        if (resource["metadata"] is JsonObject metadata)
         {
-            Remove(metadata, OfMetadata);
+            Remove(metadata, MetadataFields);
             if (metadata["annotations"] is JsonObject annotations)
             {
-                Remove(annotations, OfAnnotations);
+                Remove(annotations, BindingAnnotations);
                 if (annotations.Count == 0)
                     metadata.Remove("annotations");
             }
         }
-        RemoveOfKind(found, found["kind"]!.ToString());
+        RemoveOfKind(resource, resource.Kind());
     }
 
-    static void RemoveOfKind(JsonObject found, string kind)
+    static void RemoveOfKind(JsonObject resource, string kind)
     {
         // So that it waits for the claim of that name. One that names a uid which is gone is given back, and its data
         // may be deleted.
-        if (kind == "PersistentVolume" && found["spec"].Field("claimRef") is JsonObject claim)
+        if (kind == "PersistentVolume" && resource["spec"].Field("claimRef") is JsonObject claim)
             Remove(claim, ["uid", "resourceVersion"]);
         if (
             kind == "Job"
-            && found["spec"] is JsonObject spec
+            && resource["spec"] is JsonObject spec
             && spec["manualSelector"]?.ToString() != "true"
             && spec.Remove("selector")
             && spec["template"].Field("metadata").Field("labels") is JsonObject labels
         )
-            Remove(labels, OfJobs);
+            Remove(labels, JobLabels);
         // Kubernetes deletes the token of a ServiceAccount that is gone, and fills in one for the account of now.
-        if (kind == "Secret" && found["type"]?.ToString() == "kubernetes.io/service-account-token")
+        if (kind == "Secret" && resource["type"]?.ToString() == "kubernetes.io/service-account-token")
         {
-            (found["metadata"].Field("annotations") as JsonObject)?.Remove("kubernetes.io/service-account.uid");
-            found.Remove("data");
+            (resource["metadata"].Field("annotations") as JsonObject)?.Remove("kubernetes.io/service-account.uid");
+            resource.Remove("data");
         }
     }
 

@@ -4,19 +4,21 @@ using Store.Server;
 
 namespace Store;
 
-/// <summary>Addresses and ports of a Service that is put back. What somebody has set stays, such as the address of the
-/// cluster's DNS. What Kubernetes has chosen may belong to others by now.</summary>
+/// <summary>
+/// Removes the addresses and ports that Kubernetes allocated to a Service, which may be in use by now. Those that a
+/// client set, such as the address of the cluster DNS, remain.
+/// </summary>
 static class ServiceAddresses
 {
     const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 
     /// <summary>Takes out what was chosen. Needs the object's managedFields.</summary>
     /// <returns>What that was, such as "clusterIP 10.96.0.7".</returns>
-    public static IReadOnlyList<string> RemoveChosen(JsonObject service)
+    public static IReadOnlyList<string> RemoveAllocated(JsonObject service)
     {
         if (service["spec"] is not JsonObject spec)
             return [];
-        var wanted = WantedBy(service);
+        var wanted = FieldsSetByClients(service);
         var removed = new List<string>();
         var address = spec["clusterIP"]?.ToString();
         var isWanted = address == "None" || wanted.Contains("clusterIP") || wanted.Contains("clusterIPs");
@@ -41,7 +43,7 @@ static class ServiceAddresses
 
     /// <summary>Fields of the spec that a client has sent, and the node ports among them as <see cref="NodePortOf"/>
     /// names them.</summary>
-    static HashSet<string> WantedBy(JsonObject service)
+    static HashSet<string> FieldsSetByClients(JsonObject service)
     {
         var wanted = new HashSet<string>(StringComparer.Ordinal);
         var metadata = service["metadata"];

@@ -5,18 +5,16 @@ using Store.Server;
 
 namespace Store;
 
-/// <summary>A single object as the store has it.</summary>
-/// <param name="IsThere">Under its key there is a value, whether or not anybody can read it.</param>
-readonly record struct StoredObject(bool IsThere, JsonObject? Content)
+/// <summary>The result of reading one Kubernetes object from the store.</summary>
+/// <param name="Resource">Null if the key does not exist or its value cannot be decoded.</param>
+readonly record struct StoredObject(bool Exists, JsonObject? Resource)
 {
-    /// <param name="moment">Null for now.</param>
-    public static async Task<StoredObject> ReadAsync(HistoryQuestion asked, string key, PointInTime? moment)
+    /// <param name="at">Null for the current revision.</param>
+    public static async Task<StoredObject> ReadAsync(HistoryConnection connection, string key, PointInTime? at)
     {
-        var request = new ContentRequest { Key = ByteString.CopyFromUtf8(key), At = moment };
-        var found = default(StoredObject);
-        await foreach (var answer in asked.AskAsync((history, headers) => history.Content(request, headers)))
-            if (answer.Kvs is [var keyValue])
-                found = new(true, KubernetesObject.Read(keyValue.Value));
-        return found;
+        var responses = connection.ContentAsync(new() { Key = ByteString.CopyFromUtf8(key), At = at });
+        return await responses.SelectMany(response => response.Kvs).LastOrDefaultAsync() is { } keyValue
+            ? new(Exists: true, KubernetesObject.Read(keyValue.Value))
+            : default;
     }
 }

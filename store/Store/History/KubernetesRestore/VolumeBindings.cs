@@ -2,63 +2,58 @@ using System.Buffers;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Store.Agent;
-using Store.Protocol.History;
 using Store.Server;
 
 namespace Store;
 
-/// <summary>The volumes of claims that are put back. A volume is bound to the uid of its claim, and a claim that comes
-/// back has another one.</summary>
-sealed class VolumeBindings(HistoryQuestion asked)
+/// <summary>
+/// Rebinds restored PersistentVolumeClaims. A volume is bound to the UID of its PVC, and a restored PVC gets a new UID.
+/// </summary>
+sealed class VolumeBindings(HistoryConnection connection, IEnumerable<RestoredObject> objects)
 {
-    const string Folder = "/registry/persistentvolumes/";
+    const string Prefix = "/registry/persistentvolumes/";
 
-    static readonly SearchValues<char> OfNames = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789.-");
+    static readonly SearchValues<char> NameCharacters = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789.-");
 
-    readonly HashSet<JsonObject> deletedClaims = [];
-
-    /// <summary>These are put back, too, for the claim of the same name.</summary>
-    readonly HashSet<string> deletedVolumes = new(StringComparer.Ordinal);
+    /// <summary>These are restored too, and bind to the PVC of the same name.</summary>
+    readonly HashSet<string?> restoredVolumes =
+    [
+        .. objects
+            .Where(restored => restored.State == ObjectState.Deleted && restored.Resource.Kind() == "PersistentVolume")
+            .Select(restored => restored.Name),
+    ];
 
     enum VolumeState
     {
         Unknown,
         Gone,
         Free,
-        Waits,
-        Taken,
+        Released,
+        BoundElsewhere,
     }
 
-    public void Add(Change change, JsonObject found)
+    /// <summary>Removes the name of a volume that the PVC cannot get, for which it would wait forever.</summary>
+    /// <returns>The lines to report.</returns>
+    public async Task<IReadOnlyList<string>> PrepareAsync(RestoredObject restored)
     {
-        if (change.Kind != ChangeKind.Created)
-            return;
-        if (found["kind"]!.ToString() == "PersistentVolumeClaim")
-            deletedClaims.Add(found);
-        else if (found["kind"]!.ToString() == "PersistentVolume" && found["metadata"].Field("name") is { } name)
-            deletedVolumes.Add(name.ToString());
-    }
-
-    /// <summary>A claim that names a volume which it cannot have would wait forever.</summary>
-    /// <returns>What to tell about it, line by line.</returns>
-    public async Task<IReadOnlyList<string>> PrepareAsync(JsonObject found)
-    {
+        var resource = restored.Resource;
         if (
-            !deletedClaims.Contains(found)
-            || found["spec"] is not JsonObject spec
+            restored.State != ObjectState.Deleted
+            || resource.Kind() != "PersistentVolumeClaim"
+            || resource["spec"] is not JsonObject spec
             || spec["volumeName"]?.ToString() is not { } name
-            || deletedVolumes.Contains(name)
+            || restoredVolumes.Contains(name)
         )
             return [];
-        var metadata = found["metadata"];
+        var metadata = resource["metadata"];
         var state = await StateAsync(name, metadata);
         if (state == VolumeState.Free)
             return [];
         var volume = $"Volume {name} of claim {metadata.Field("namespace")}/{metadata.Field("name")}";
-        if (state is VolumeState.Waits or VolumeState.Unknown)
+        if (state is VolumeState.Released or VolumeState.Unknown)
             return
             [
-                $"{volume} {(state == VolumeState.Waits ? "waits" : "may wait")} for the claim of then. Let it"
+                $"{volume} {(state == VolumeState.Released ? "waits" : "may wait")} for the claim of then. Let it"
                     + " take this one, too:",
                 $"kubectl patch pv {name} --type json -p '[{{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"}}]'",
             ];
@@ -72,20 +67,20 @@ sealed class VolumeBindings(HistoryQuestion asked)
 
     /// <summary>With this policy the driver that made the disk deletes it, and only then the volume. A claim of a
     /// volume without a disk would bind, and no pod could start.</summary>
-    public static bool WentWithItsDisk(JsonObject found) =>
-        found["kind"]!.ToString() == "PersistentVolume"
-        && found["spec"].Field("persistentVolumeReclaimPolicy")?.ToString() == "Delete"
-        && found["metadata"].Field("annotations").Field("pv.kubernetes.io/provisioned-by") is not null;
+    public static bool DeletesItsDisk(JsonObject resource) =>
+        resource.Kind() == "PersistentVolume"
+        && resource["spec"].Field("persistentVolumeReclaimPolicy")?.ToString() == "Delete"
+        && resource["metadata"].Field("annotations").Field("pv.kubernetes.io/provisioned-by") is not null;
 
     /// <summary>The data of a claim that is being deleted goes with it, unless its volume says otherwise.</summary>
-    public static IReadOnlyList<string> WaysToKeep(JsonObject found) =>
-        found["kind"]!.ToString() == "PersistentVolumeClaim"
-        && found["spec"].Field("volumeName")?.ToString() is { } name
+    public static IReadOnlyList<string> RetainInstructions(JsonObject resource) =>
+        resource.Kind() == "PersistentVolumeClaim"
+        && resource["spec"].Field("volumeName")?.ToString() is { } name
         && IsObjectName(name)
             ?
             [
-                $"Claim {found["metadata"].Field("namespace")}/{found["metadata"].Field("name")} is being deleted. Keep"
-                    + " its data before it is gone:",
+                $"Claim {resource["metadata"].Field("namespace")}/{resource["metadata"].Field("name")} is being"
+                    + " deleted. Keep its data before it is gone:",
                 $"kubectl patch pv {name} -p '{{\"spec\":{{\"persistentVolumeReclaimPolicy\":\"Retain\"}}}}'",
             ]
             : [];
@@ -97,16 +92,16 @@ sealed class VolumeBindings(HistoryQuestion asked)
             return VolumeState.Gone;
         try
         {
-            var volume = await StoredObject.ReadAsync(asked, Folder + name, null);
-            if (!volume.IsThere || volume.Content.Field("metadata").Field("deletionTimestamp") is not null)
+            var volume = await StoredObject.ReadAsync(connection, Prefix + name, null);
+            if (!volume.Exists || volume.Resource.Field("metadata").Field("deletionTimestamp") is not null)
                 return VolumeState.Gone;
-            if (volume.Content is null)
+            if (volume.Resource is null)
                 return VolumeState.Unknown;
-            var taker = volume.Content["spec"].Field("claimRef");
-            return taker is null ? VolumeState.Free
-                : !Same(taker, claim, "namespace") || !Same(taker, claim, "name") ? VolumeState.Taken
-                : taker.Field("uid") is null ? VolumeState.Free
-                : VolumeState.Waits;
+            var claimRef = volume.Resource["spec"].Field("claimRef");
+            return claimRef is null ? VolumeState.Free
+                : !Same(claimRef, claim, "namespace") || !Same(claimRef, claim, "name") ? VolumeState.BoundElsewhere
+                : claimRef.Field("uid") is null ? VolumeState.Free
+                : VolumeState.Released;
         }
         catch (Exception exception) when (exception is BackupException or RpcException)
         {
@@ -119,5 +114,5 @@ sealed class VolumeBindings(HistoryQuestion asked)
         one.Field(field)?.ToString() == other.Field(field)?.ToString();
 
     static bool IsObjectName(string text) =>
-        text.Length > 0 && char.IsAsciiLetterOrDigit(text[0]) && !text.AsSpan().ContainsAnyExcept(OfNames);
+        text.Length > 0 && char.IsAsciiLetterOrDigit(text[0]) && !text.AsSpan().ContainsAnyExcept(NameCharacters);
 }
