@@ -8,74 +8,88 @@ static class ReplicaMetrics
     public static void Observe(ServerOptions options, MemberIdentity identity, INode loop, Func<StoreSize> size)
     {
         var id = identity.MemberId.ToString();
-        Gauge("etcd_server_has_leader", "Whether or not a leader exists. 1 is existence, 0 is not.", () =>
-            loop.HasLeader ? 1 : 0
+        MetricRegistry.Gauge(
+            "etcd_server_has_leader",
+            "Whether or not a leader exists. 1 is existence, 0 is not.",
+            () => loop.HasLeader ? 1 : 0
         );
-        Gauge("etcd_server_is_leader", "Whether or not this member is a leader. 1 if is, 0 otherwise.", () =>
-            loop.IsLeader ? 1 : 0
+        MetricRegistry.Gauge(
+            "etcd_server_is_leader",
+            "Whether or not this member is a leader. 1 if is, 0 otherwise.",
+            () => loop.IsLeader ? 1 : 0
         );
-        Gauge(
+        MetricRegistry.Gauge(
             "storecluster_replica_loop_stalled_seconds",
             "Whole seconds for which the consensus and apply thread has been blocked. 0 while it is idle or working.",
             () => (long)loop.Stalled.TotalSeconds
         );
-        Gauge("etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise.", () =>
-            loop.IsLearner ? 1 : 0
+        MetricRegistry.Gauge(
+            "etcd_server_is_learner",
+            "Whether or not this member is a learner. 1 if is, 0 otherwise.",
+            () => loop.IsLearner ? 1 : 0
         );
-        Gauge(
+        MetricRegistry.Gauge(
             "storecluster_log_recovery_phase",
             "Recovery from lost log entries: 0 if none, 1 while waiting for a quorum, 2 while catching up.",
             () => (long)loop.Status.Recovery
         );
-        Gauge("etcd_server_proposals_committed_total", "The total number of consensus proposals committed.", () =>
-            (long)loop.Status.Commit.Value
+        MetricRegistry.Gauge(
+            "etcd_server_proposals_committed_total",
+            "The total number of consensus proposals committed.",
+            () => loop.Status.Commit.Value
         );
-        Gauge("etcd_server_proposals_applied_total", "The total number of consensus proposals applied.", () =>
-            (long)loop.View.Applied.Value
+        MetricRegistry.Gauge(
+            "etcd_server_proposals_applied_total",
+            "The total number of consensus proposals applied.",
+            () => loop.View.Applied.Value
         );
-        Gauge("storecluster_memory_budget_bytes", "Memory that the member may use in total.", () =>
+        MetricRegistry.Gauge("storecluster_memory_budget_bytes", "Memory that the member may use in total.", () =>
             options.Memory.Bytes
         );
-        Gauge("storecluster_memory_state_bytes", "Estimated memory of the key index, leases, users and roles.", () =>
-            loop.View.ResidentBytes
+        MetricRegistry.Gauge(
+            "storecluster_memory_state_bytes",
+            "Estimated memory of the key index, leases, users and roles.",
+            () => loop.View.ResidentBytes
         );
-        Gauge(
+        MetricRegistry.Gauge(
             "storecluster_memory_state_limit_bytes",
             "Limit for storecluster_memory_state_bytes. New keys and leases are rejected at seven eighths of it.",
             () => options.Memory.State
         );
-        Gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.", () =>
+        MetricRegistry.Gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.", () =>
             options.QuotaBytes
         );
-        Gauge(
+        MetricRegistry.Gauge(
             "etcd_mvcc_db_total_size_in_bytes",
             "Total size of the underlying database physically allocated in bytes.",
             () => size().AllocatedBytes
         );
-        Gauge(
+        MetricRegistry.Gauge(
             "etcd_mvcc_db_total_size_in_use_in_bytes",
             "Total size of the underlying database logically in use in bytes.",
             () => size().InUseBytes
         );
-        Gauge("etcd_mvcc_db_open_read_transactions", "The number of currently open read transactions", () => 0);
-        // etcd 3.5 has it under both names.
-        StoreMetrics.Table.AddCounter(
-            "etcd_debugging_mvcc_range_total",
-            "Total number of ranges seen by this member.",
-            () => StoreMetrics.Ranges.Value
+        MetricRegistry.Gauge(
+            "etcd_mvcc_db_open_read_transactions",
+            "The number of currently open read transactions",
+            () => 0
         );
-        Gauge("etcd_debugging_mvcc_current_revision", "The current revision of store.", () => loop.View.Revision.Value);
-        Gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction in store.", () =>
-            loop.View.Compacted.Value
+        MetricRegistry.Gauge("etcd_debugging_mvcc_current_revision", "The current revision of store.", () =>
+            loop.View.Revision.Value
         );
-        Gauge("etcd_debugging_mvcc_keys_total", "Total number of keys.", () => loop.View.KeyCount);
-        Gauge(
+        MetricRegistry.Gauge(
+            "etcd_debugging_mvcc_compact_revision",
+            "The revision of the last compaction in store.",
+            () => loop.View.Compacted.Value
+        );
+        MetricRegistry.Gauge("etcd_debugging_mvcc_keys_total", "Total number of keys.", () => loop.View.KeyCount);
+        MetricRegistry.Gauge(
             "etcd_debugging_mvcc_total_put_size_in_bytes",
             "The total size of put kv pairs seen by this member.",
             () => loop.View.TotalPutBytes
         );
-        Gauge("etcd_debugging_auth_revision", "The current revision of auth store.", () =>
-            (long)loop.View.Auth.Revision
+        MetricRegistry.Gauge("etcd_debugging_auth_revision", "The current revision of auth store.", () =>
+            loop.View.Auth.Revision
         );
         Constant(
             "etcd_server_id",
@@ -94,36 +108,33 @@ static class ReplicaMetrics
         );
         Constant("storecluster_build_info", "The store's own version, always 1.", ("version", ServerVersion.Own));
 
-        StoreMetrics.Table.Add(
+        MetricRegistry.Add(
             "etcd_server_feature_enabled",
             "gauge",
             "Whether or not a feature is enabled. 1 is enabled, 0 is not.",
             () => Features(options)
         );
-        StoreMetrics.Table.Add(
+        MetricRegistry.Add(
             "etcd_cluster_version",
             "gauge",
             "Which version is running. 1 for 'cluster_version' label with current cluster version",
             () => ClusterVersion(loop)
         );
         var alarms = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
-        StoreMetrics.Table.Add(
+        MetricRegistry.Add(
             "etcd_debugging_server_alarms",
             "gauge",
             "Alarms for every member in cluster. 1 for 'server_id' label with current ID. 2 for 'alarm_type'"
                 + " label with type of this alarm",
             () => Alarms(loop, alarms)
         );
-        StoreMetrics.Table.Add("etcd_network_known_peers", "gauge", "The current number of known peers.", () =>
+        MetricRegistry.Add("etcd_network_known_peers", "gauge", "The current number of known peers.", () =>
             KnownPeers(loop, id)
         );
     }
 
-    static void Gauge(string name, string help, Func<long> value) =>
-        StoreMetrics.Table.AddGauge(name, help, () => value());
-
     static void Constant(string name, string help, params (string, string)[] labels) =>
-        StoreMetrics.Table.Add(name, "gauge", help, () => [new(Labels.Of(labels), 1)]);
+        MetricRegistry.Add(name, "gauge", help, () => [new(Labels.Of(labels), 1)]);
 
     static IEnumerable<Sample> ClusterVersion(INode loop) =>
         loop.View.Cluster.Version is { Length: > 0 } version

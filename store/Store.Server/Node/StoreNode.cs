@@ -343,16 +343,16 @@ public sealed class StoreNode : IAsyncDisposable
         try
         {
             using var installing = received;
-            StoreMetrics.SnapshotsApplying.Set(1);
+            SnapshotMetrics.Applying.Set(1);
             var (started, metadata) = (time.GetTimestamp(), received.Metadata);
             var installed = data.Snapshots.Install(received, StorageOptions.Rocks(options, logger));
             var replaced = Interlocked.Exchange(ref engine, installed);
             flusher.Replace(installed, metadata.Index);
             Loop.Restored(StateMachine.Open(installed, options.ToStateOptions()));
             retired = RetireAsync(replaced, retired);
-            StoreMetrics.SnapshotsApplying.Set(0);
+            SnapshotMetrics.Applying.Set(0);
             var took = time.GetElapsedTime(started);
-            StoreMetrics.SnapshotSaveSeconds.Record(took.TotalSeconds);
+            SnapshotMetrics.SaveSeconds.Record(took.TotalSeconds);
             NodeLog.SnapshotInstalled(logger, metadata.Index.Value, (long)took.TotalMilliseconds);
         }
         catch (Exception e)

@@ -55,16 +55,13 @@ public sealed class OpenPeerTests
             ];
             foreach (var lie in lies)
             {
-                var before = StoreMetrics.PeerMessagesRefused.Value;
+                var before = PeerMetrics.MessagesRejected.Value;
                 var (stream, _) = await dialer.DialAsync(cluster.Url(i), to, PeerChannel.Messages, Token);
                 await using var connection = stream!;
                 var frames = new FrameBuffer();
                 MessageCodec.Write(frames, lie);
                 await connection.WriteAsync(frames.WrittenMemory, Token);
-                await NodeCluster.UntilAsync(
-                    () => StoreMetrics.PeerMessagesRefused.Value > before,
-                    $"{lie} is refused"
-                );
+                await NodeCluster.UntilAsync(() => PeerMetrics.MessagesRejected.Value > before, $"{lie} is refused");
             }
         }
         Assert.Equal(StoreError.None, (await NodeCluster.PutAsync(cluster[0], "k", "v")).Error);

@@ -96,7 +96,7 @@ public sealed class PeerConnectionTests
             );
         Assert.Equal(StoreError.MemberBadUrls, change.Error);
 
-        var failures = StoreMetrics.PeerSentFailures.Of(("To", id.ToString()));
+        var failures = PeerMetrics.SendFailures.Of(("To", id.ToString()));
         var before = failures.Value;
         await using var network = new PeerNetwork(
             self.ClusterId,

@@ -68,7 +68,7 @@ public sealed class SnapshotInboxTests : IDisposable
                 await incoming.Writer.WriteAsync(frame.WrittenMemory, Cancelled);
                 await incoming.Writer.CompleteAsync();
                 await inbox.ReceiveAsync(sender, incoming.Reader, answers.Writer, Cancelled);
-                Assert.Equal(frame.Count, StoreMetrics.PeerReceivedBytes.Of(("From", sender.ToString())).Value);
+                Assert.Equal(frame.Count, PeerMetrics.ReceivedBytes.Of(("From", sender.ToString())).Value);
             }
         );
 

@@ -118,7 +118,7 @@ public sealed class StoreNodeTests
         await UntilAsync(() => Count(cluster[follower]) == 1_500, "the state has arrived");
         await PutAsync(cluster[leader], "after", "v");
         await UntilAsync(() => Count(cluster[follower]) == 1_501, "the log goes on behind the snapshot");
-        var sent = StoreMetrics.PeerSentBytes.Of(("To", cluster[follower].Identity.MemberId.ToString()));
+        var sent = PeerMetrics.SentBytes.Of(("To", cluster[follower].Identity.MemberId.ToString()));
         Assert.InRange(sent.Value, 1 << 19, long.MaxValue);
         await cluster.StopAsync(follower);
         await cluster.StartAsync(follower);

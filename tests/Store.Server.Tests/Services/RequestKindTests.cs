@@ -20,6 +20,6 @@ public class RequestKindTests
     public void Times_of_requests_stand_under_etcds_names(string method, bool onlyRead, string type)
     {
         GrpcMetrics.Of("/etcdserverpb." + method)!.End(Stopwatch.GetTimestamp(), StatusCode.OK, onlyRead);
-        Assert.NotEqual(0, StoreMetrics.RequestSeconds.Of(("type", type), ("success", "true")).Count);
+        Assert.NotEqual(0, TrafficMetrics.RequestSeconds.Of(("type", type), ("success", "true")).Count);
     }
 }

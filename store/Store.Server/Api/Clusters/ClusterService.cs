@@ -88,10 +88,10 @@ sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityChe
         var error = await ChangeAsync(ConfigChangeKind.Promote, new() { ID = request.ID }, call);
         if (error != StoreError.None)
         {
-            StoreMetrics.LearnerPromotionFailures.Of(("Reason", StatusMapping.ToStatus(error).Detail)).Add();
+            ClusterMetrics.LearnerPromotionFailures.Of(("Reason", StatusMapping.ToStatus(error).Detail)).Add();
             return error;
         }
-        StoreMetrics.LearnerPromotions.Add();
+        ClusterMetrics.LearnerPromotions.Add();
         var response = new MemberPromoteResponse { Header = Header() };
         AddMembers(response.Members);
         return RpcResult.Of(response);

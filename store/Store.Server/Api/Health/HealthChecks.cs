@@ -69,9 +69,9 @@ sealed class HealthChecks
             ?? LeaderProblem(serializable)
             ?? await RangeProblemAsync(serializable, http.RequestAborted);
         if (problem is null)
-            StoreMetrics.HealthSuccesses.Add();
+            HealthMetrics.Successes.Add();
         else
-            StoreMetrics.HealthFailures.Add();
+            HealthMetrics.Failures.Add();
         await AnswerAsync(http, problem is null, HealthBody(problem) + (problem is null ? "" : "\n"));
     }
 

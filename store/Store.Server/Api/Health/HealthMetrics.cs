@@ -7,13 +7,23 @@ static class HealthMetrics
 {
     static readonly ConcurrentDictionary<(string Type, string Name), bool> Newest = [];
 
-    static readonly LabeledCounter Checks = StoreMetrics.LabelledCounter(
+    static readonly Labeled<Counter> Checks = MetricRegistry.LabeledCounter(
         "etcd_server_healthchecks_total",
         "The total number of each kind of healthcheck."
     );
 
+    public static readonly Counter Successes = MetricRegistry.Counter(
+        "etcd_server_health_success",
+        "The total number of successful health checks"
+    );
+
+    public static readonly Counter Failures = MetricRegistry.Counter(
+        "etcd_server_health_failures",
+        "The total number of failed health checks"
+    );
+
     static HealthMetrics() =>
-        StoreMetrics.Table.Add("etcd_server_healthcheck", "gauge", "The result of each kind of healthcheck.", () =>
+        MetricRegistry.Add("etcd_server_healthcheck", "gauge", "The result of each kind of healthcheck.", () =>
             Newest.Select(c => new Sample(Labels.Of(("type", c.Key.Type), ("name", c.Key.Name)), c.Value ? 1 : 0))
         );
 

@@ -36,7 +36,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RpcResult> RangeAsync(RangeRequest request, RpcCall call)
     {
-        StoreMetrics.Ranges.Add();
+        KvMetrics.Ranges.Add();
         if (RequestValidation.CheckRange(request) is not StoreError.None and var invalid)
             return invalid;
         if (await ReadyToReadAsync(request.Serializable, call) is not StoreError.None and var notReady)
@@ -114,7 +114,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
 
     public ValueTask<RpcResult> PutAsync(PutRequest request, RpcCall call)
     {
-        StoreMetrics.Puts.Add();
+        KvMetrics.Puts.Add();
         if (RequestValidation.CheckPut(request) is not StoreError.None and var invalid)
             return new(invalid);
         if (loop.View.Crowded.KeysOf(request.Lease) >= deletedKeysMax)
@@ -124,7 +124,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
 
     public ValueTask<RpcResult> DeleteRangeAsync(DeleteRangeRequest request, RpcCall call)
     {
-        StoreMetrics.Deletes.Add();
+        KvMetrics.Deletes.Add();
         if (RequestValidation.CheckDeleteRange(request) is not StoreError.None and var invalid)
             return new(invalid);
         return ProposeWeighedAsync<DeleteRangeResponse>(new() { DeleteRange = request }, call, static r => r.Header);
@@ -139,7 +139,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
     /// </summary>
     public ValueTask<RpcResult> TxnAsync(TxnRequest request, RpcCall call)
     {
-        StoreMetrics.Txns.Add();
+        KvMetrics.Txns.Add();
         if (RequestValidation.CheckTxn(request, options.TxnOperationsMax) is not StoreError.None and var invalid)
             return new(invalid);
         if (loop.View.Crowded.KeysOf(request) >= deletedKeysMax)

@@ -31,7 +31,7 @@ public sealed class RangeStreams(
         ServerCallContext context
     )
     {
-        StoreMetrics.Ranges.Add();
+        KvMetrics.Ranges.Add();
         using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime);
         try
         {
@@ -101,7 +101,7 @@ public sealed class RangeStreams(
             writer.Advance(
                 RangeEncoding.WriteTail(writer.GetSpan(RangeEncoding.TailBytesMax), chunk.More, chunk.Count)
             );
-        StoreMetrics.ClientSentBytes.Add(PrefixBytes + size);
+        TrafficMetrics.SentBytes.Add(PrefixBytes + size);
         return await flow.SendTimeout.FlushAsync(writer, cancellationToken);
     }
 

@@ -107,16 +107,16 @@ sealed class MaintenanceService(
     async ValueTask<RpcResult> DefragmentAsync(DefragmentRequest request, RpcCall call)
     {
         var started = Stopwatch.GetTimestamp();
-        StoreMetrics.DefragsRunning.Set(1);
+        MaintenanceMetrics.DefragsRunning.Set(1);
         try
         {
             await Task.Run(giveBack);
         }
         finally
         {
-            StoreMetrics.DefragsRunning.Set(0);
+            MaintenanceMetrics.DefragsRunning.Set(0);
         }
-        StoreMetrics.DefragSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
+        MaintenanceMetrics.DefragSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return RpcResult.Of(new DefragmentResponse { Header = Header(loop.View, loop.Status) });
     }
 
@@ -127,7 +127,7 @@ sealed class MaintenanceService(
         var started = Stopwatch.GetTimestamp();
         var (view, raft) = (loop.View, loop.Status);
         var hash = await SumAsync(view, default, call);
-        StoreMetrics.HashSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
+        MaintenanceMetrics.HashSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return hash.Error != StoreError.None
             ? hash.Error
             : RpcResult.Of(new HashResponse { Header = Header(view, raft), Hash = hash.Hash });
@@ -140,7 +140,7 @@ sealed class MaintenanceService(
         var started = Stopwatch.GetTimestamp();
         var (view, raft) = (loop.View, loop.Status);
         var hash = await (hashes.Find(new(request.Revision)) ?? SumAsync(view, new(request.Revision), call));
-        StoreMetrics.HashRevisionSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
+        MaintenanceMetrics.HashRevisionSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return hash.Error != StoreError.None
             ? hash.Error
             : RpcResult.Of(

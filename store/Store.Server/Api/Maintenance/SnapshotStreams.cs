@@ -60,7 +60,7 @@ public sealed class SnapshotStreams(
             );
             Log.ChecksumSending(logger, total, HashBytes);
             var took = Stopwatch.GetElapsedTime(started);
-            StoreMetrics.BackendSnapshotSeconds.Record(took.TotalSeconds);
+            MaintenanceMetrics.SnapshotSeconds.Record(took.TotalSeconds);
             Log.DatabaseSent(logger, total, size, GoDuration.Format(took));
         }
         catch (OperationCanceledException) when (client.Ended.IsCancellationRequested)

@@ -108,7 +108,7 @@ public sealed class WatchFeed : IThreadPoolWorkItem
     void Count()
     {
         Interlocked.Exchange(ref streams, hub.StreamCount);
-        StoreMetrics.Watchers.Set(hub.WatcherCount);
-        StoreMetrics.WatchStreams.Set(hub.StreamCount);
+        WatchMetrics.Watchers.Set(hub.WatcherCount);
+        WatchMetrics.Streams.Set(hub.StreamCount);
     }
 }

@@ -134,7 +134,7 @@ sealed class WatchOutput(
         for (var i = fragment.First; i < end; i++)
             bytes += WatchFrames.EventFieldBytes(events[i], answer.WithPrevious);
         Messages?.Sent();
-        StoreMetrics.Events.Add(fragment.Count);
+        WatchMetrics.Events.Add(fragment.Count);
         frames.WriteEventsStart(answer.WatchId, answer.Revision, raft, fragment.More, bytes);
         for (var i = fragment.First; i < end; i++)
         {
@@ -158,7 +158,7 @@ sealed class WatchOutput(
     {
         if (frames.Length == 0)
             return true;
-        StoreMetrics.ClientSentBytes.Add(frames.Length);
+        TrafficMetrics.SentBytes.Add(frames.Length);
         if (HoldsMemory)
         {
             var isTaken = await sendTimeout.WriteAsync(body, frames.Written, cancellationToken);

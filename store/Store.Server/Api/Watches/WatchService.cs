@@ -122,7 +122,7 @@ public sealed class WatchService(
         }
         catch
         {
-            StoreMetrics.StreamFailures.Of(("Type", "receive"), ("API", "watch")).Add();
+            WatchMetrics.StreamFailures.Of(("Type", "receive"), ("API", "watch")).Add();
             await client.EndAsync();
             throw;
         }

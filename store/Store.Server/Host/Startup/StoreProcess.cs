@@ -88,7 +88,7 @@ public static class StoreProcess
         foreach (var notice in options.Notices)
             Log.ConfigurationNotice(logger, notice);
         var tls = ClientTls(options, logger);
-        MetricsEndpoint.Open();
+        MetricRegistration.RegisterAll();
         using var traces = OtlpTraces.Start(options.Traces);
         await using var audit = AuditLog.Open(options.Audit, TimeProvider.System, options.Memory);
         if (audit is not null)

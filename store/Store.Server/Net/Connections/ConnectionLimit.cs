@@ -122,7 +122,7 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
             if (slot.Admitted.Task.IsCompleted)
                 return;
             (slot.Bytes, slot.Waiting) = (bytes, waiting.Add(slot));
-            StoreMetrics.WaitingConnections.Add(1);
+            ConnectionMetrics.Waiting.Add(1);
             if (inRotation.Add(slot.Source))
                 rotation.Enqueue(slot.Source);
             Dispatch();
@@ -234,7 +234,7 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
     void Close(ConnectionSlot slot)
     {
         Remove(slot);
-        StoreMetrics.ConnectionsEvicted.Add();
+        ConnectionMetrics.Evicted.Add();
         Warn();
         slot.Abort();
     }
@@ -253,7 +253,7 @@ sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider tim
     {
         pending.Remove(slot.Pending);
         if (waiting.Remove(slot.Waiting))
-            StoreMetrics.WaitingConnections.Add(-1);
+            ConnectionMetrics.Waiting.Add(-1);
     }
 
     void Warn()

@@ -65,8 +65,8 @@ sealed class DiskMonitor(
         var wasLow = isLow;
         isLow = isLow ? !headrooms.TrueForAll(each => each.IsAmple) : headrooms.Exists(each => each.IsLow);
         var tightest = headrooms.MinBy(each => each.Bytes);
-        StoreMetrics.DiskSpaceLow.Set(isLow ? 1 : 0);
-        StoreMetrics.DiskReserveBytes.Set(reserves.Sum(reserve => reserve.HeldBytes));
+        DiskMetrics.SpaceLow.Set(isLow ? 1 : 0);
+        DiskMetrics.ReserveBytes.Set(reserves.Sum(reserve => reserve.HeldBytes));
         if (isLow && !wasLow)
             MaintenanceLog.DiskSpaceLow(
                 logger,

@@ -75,7 +75,7 @@ sealed class Scrubber(
     {
         Action<ScrubReader>[] parts = [ScrubSmallFiles, ScrubState, ScrubLog];
         var failed = parts.Count(part => !TryScrub(part, reader));
-        (failed == 0 ? StoreMetrics.ScrubPasses : StoreMetrics.ScrubFailures).Add();
+        (failed == 0 ? DiskMetrics.ScrubPasses : DiskMetrics.ScrubFailures).Add();
     }
 
     bool TryScrub(Action<ScrubReader> part, ScrubReader reader)
@@ -155,7 +155,7 @@ sealed class Scrubber(
 
     void Repaired(string problem)
     {
-        StoreMetrics.CorruptionsDetected.Add();
+        StorageMetrics.CorruptionsDetected.Add();
         MaintenanceLog.ScrubRepaired(logger, problem);
     }
 
@@ -164,7 +164,7 @@ sealed class Scrubber(
 
     void Throttle(int bytes)
     {
-        StoreMetrics.ScrubbedBytes.Add(bytes);
+        DiskMetrics.ScrubbedBytes.Add(bytes);
         throttle.Wait(bytes, stopping);
     }
 

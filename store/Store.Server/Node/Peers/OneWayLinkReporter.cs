@@ -45,5 +45,5 @@ sealed class OneWayLinkReporter(NodeId peer, TimeProvider time, ILogger logger)
     }
 
     void Count(int change) =>
-        StoreMetrics.OneWayPeers.Add(change, new("Remote", peer.ToString()), new("blocked", blocked));
+        PeerMetrics.OneWay.Of(("Remote", peer.ToString()), ("blocked", blocked ?? "")).Add(change);
 }

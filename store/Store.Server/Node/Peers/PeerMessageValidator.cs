@@ -19,7 +19,7 @@ sealed class PeerMessageValidator(TimeProvider time, ILogger logger)
     /// <summary>Counted, and logged as often as strangers may cause a line.</summary>
     public void Reject(NodeId from, string reason)
     {
-        StoreMetrics.PeerMessagesRefused.Add();
+        PeerMetrics.MessagesRejected.Add();
         if (lines.TryAcquire(out var suppressed))
             PeerLog.PeerMessageRejected(logger, from.ToString(), reason, suppressed);
     }

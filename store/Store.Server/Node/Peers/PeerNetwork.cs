@@ -198,7 +198,7 @@ sealed class PeerNetwork : IAsyncDisposable
         {
             refusalsLogged.RemoveWhere(logged => logged.Item1 == id);
         }
-        StoreMetrics.ActivePeers.Add(1, new("Local", Self.ToString()), new("Remote", id.ToString()));
+        PeerMetrics.Active.Of(("Local", Self.ToString()), ("Remote", id.ToString())).Add();
         news.Connected(id);
         Reached(id);
     }
@@ -207,12 +207,8 @@ sealed class PeerNetwork : IAsyncDisposable
     /// <param name="reason">Null if this member ended it on purpose.</param>
     internal void Disconnected(NodeId id, string? reason)
     {
-        StoreMetrics.ActivePeers.Add(-1, new("Local", Self.ToString()), new("Remote", id.ToString()));
-        StoreMetrics.DisconnectedPeers.Add(
-            1,
-            new("Local", Self.ToString()),
-            new KeyValuePair<string, object?>("Remote", id.ToString())
-        );
+        PeerMetrics.Active.Of(("Local", Self.ToString()), ("Remote", id.ToString())).Add(-1);
+        PeerMetrics.Disconnected.Of(("Local", Self.ToString()), ("Remote", id.ToString())).Add();
         Unreachable(id);
         if (reason is null)
             return;
@@ -247,8 +243,7 @@ sealed class PeerNetwork : IAsyncDisposable
             Validator.Reject(id, reason.Message);
     }
 
-    static void CountSendFailure(NodeId to) =>
-        StoreMetrics.PeerSentFailures.Add(1, new KeyValuePair<string, object?>("To", to.ToString()));
+    static void CountSendFailure(NodeId to) => PeerMetrics.SendFailures.Of(("To", to.ToString())).Add();
 
     internal void Refused(NodeId id, HandshakeResponse answer)
     {
@@ -296,17 +291,13 @@ sealed class PeerNetwork : IAsyncDisposable
         + " it like the others";
 
     /// <summary>Kept by whoever has a connection: to find it takes longer than to send a message.</summary>
-    internal static Counter BytesSentTo(NodeId to) => StoreMetrics.PeerSentBytes.Of(("To", to.ToString()));
+    internal static Counter BytesSentTo(NodeId to) => PeerMetrics.SentBytes.Of(("To", to.ToString()));
 
     /// <inheritdoc cref="BytesSentTo"/>
-    internal static Counter BytesReceivedFrom(NodeId from) =>
-        StoreMetrics.PeerReceivedBytes.Of(("From", from.ToString()));
+    internal static Counter BytesReceivedFrom(NodeId from) => PeerMetrics.ReceivedBytes.Of(("From", from.ToString()));
 
     internal static void CountRoundTrip(NodeId to, TimeSpan duration) =>
-        StoreMetrics.PeerRoundTripSeconds.Record(
-            duration.TotalSeconds,
-            new KeyValuePair<string, object?>("To", to.ToString())
-        );
+        PeerMetrics.RoundTripSeconds.Of(("To", to.ToString())).Record(duration.TotalSeconds);
 
     void Retire(NodeId id)
     {

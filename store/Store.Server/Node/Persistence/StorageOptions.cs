@@ -16,13 +16,13 @@ static class StorageOptions
         {
             Corrupted = problem =>
             {
-                StoreMetrics.CorruptionsDetected.Add();
+                StorageMetrics.CorruptionsDetected.Add();
                 PersistenceLog.StateCorrupt(logger, problem);
             },
             BlockCacheBytes = options.Memory.Blocks,
             MemtableBytes = options.Memory.Memtable,
-            Committed = duration => StoreMetrics.BackendCommitSeconds.Record(duration.TotalSeconds),
-            Flushed = duration => StoreMetrics.SnapshotFsyncSeconds.Record(duration.TotalSeconds),
+            Committed = duration => StorageMetrics.BackendCommitSeconds.Record(duration.TotalSeconds),
+            Flushed = duration => StorageMetrics.SnapshotFsyncSeconds.Record(duration.TotalSeconds),
         };
 
     public static WalOptions Wal(NodeOptions options, ILogger logger) =>
@@ -32,14 +32,14 @@ static class StorageOptions
             Sync = !options.UnsafeNoSync,
             Synced = duration =>
             {
-                StoreMetrics.WalFsyncSeconds.Record(duration.TotalSeconds);
+                StorageMetrics.WalFsyncSeconds.Record(duration.TotalSeconds);
                 if (duration > SlowSync)
                     PersistenceLog.SyncSlow(logger, GoDuration.Format(duration), GoDuration.Format(SlowSync));
             },
             Written = (bytes, duration) =>
             {
-                StoreMetrics.WalWriteBytes.Add(bytes);
-                StoreMetrics.WalWriteSeconds.Record(duration.TotalSeconds);
+                StorageMetrics.WalWriteBytes.Add(bytes);
+                StorageMetrics.WalWriteSeconds.Record(duration.TotalSeconds);
             },
         };
 }

@@ -37,13 +37,13 @@ public sealed partial class ReplicaLoop
         // The last step ends before it has looked at so many rows.
         if (isLeft)
             compactionBatches.Took(rows, step);
-        StoreMetrics.CompactionPauseMilliseconds.Record(step.TotalMilliseconds);
-        StoreMetrics.CompactedKeys.Set(replica.State.CompactedRows);
+        ReplicationMetrics.CompactionPauseMilliseconds.Record(step.TotalMilliseconds);
+        ReplicationMetrics.CompactedKeys.Set(replica.State.CompactedRows);
         if (replica.State.IsCompacting)
             return isLeft;
         var took = time.GetElapsedTime(compactionSince.Value);
-        StoreMetrics.CompactionMilliseconds.Record(took.TotalMilliseconds);
-        StoreMetrics.LastCompaction.Set(time.GetUtcNow().ToUnixTimeSeconds());
+        ReplicationMetrics.CompactionMilliseconds.Record(took.TotalMilliseconds);
+        ReplicationMetrics.LastCompaction.Set(time.GetUtcNow().ToUnixTimeSeconds());
         compactionSince = null;
         Compacted(view.Compacted, took);
         return false;

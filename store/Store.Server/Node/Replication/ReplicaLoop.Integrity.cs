@@ -177,8 +177,8 @@ public sealed partial class ReplicaLoop
         if (replica.Condition == before && replica.IsUnrepairable == wasUnrepairable)
             return;
         (unrepairable, condition) = (replica.IsUnrepairable, replica.Condition);
-        StoreMetrics.StateCorrupt.Set(condition == StateCondition.Healthy ? 0 : 1);
-        StoreMetrics.StateUnrepairable.Set(unrepairable ? 1 : 0);
+        ReplicationMetrics.StateCorrupt.Set(condition == StateCondition.Healthy ? 0 : 1);
+        ReplicationMetrics.StateUnrepairable.Set(unrepairable ? 1 : 0);
         if (unrepairable && condition == StateCondition.Halted)
             ReplicationLog.StateHalted(logger);
         else if (unrepairable)

@@ -85,11 +85,11 @@ public sealed partial class ReplicaLoop
         {
             if (answers[i] is not LeaseGrantResponse granted)
             {
-                StoreMetrics.LeasesRevoked.Add();
+                ReplicationMetrics.LeasesRevoked.Add();
                 continue;
             }
-            StoreMetrics.LeasesGranted.Add();
-            StoreMetrics.LeaseTtlSeconds.Record(granted.TTL);
+            ReplicationMetrics.LeasesGranted.Add();
+            ReplicationMetrics.LeaseTtlSeconds.Record(granted.TTL);
         }
     }
 
@@ -137,7 +137,7 @@ public sealed partial class ReplicaLoop
                 continue;
             }
             if (renewal.Error == StoreError.None)
-                StoreMetrics.LeasesRenewed.Add();
+                ReplicationMetrics.LeasesRenewed.Add();
             answer.TrySetResult(renewal);
         }
     }

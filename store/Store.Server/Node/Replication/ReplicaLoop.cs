@@ -346,9 +346,9 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         if (due == 0)
             return;
         compactionLeft |= replica.State.IsCompacting;
-        StoreMetrics.SlowReadIndexes.Set(replica.ReadIndexRetries);
+        ReplicationMetrics.SlowReadIndexes.Set(replica.ReadIndexRetries);
         lateness.TellReads(replica.ReadIndexRetries, lastReadId);
-        StoreMetrics.LeasesExpired.Set(replica.LeasesExpired);
+        ReplicationMetrics.LeasesExpired.Set(replica.LeasesExpired);
         if (replica.DiskHangs != diskHangs)
         {
             diskHangs = !diskHangs;
@@ -359,7 +359,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         }
         if (skipped > TimeSpan.Zero && replica.IsLeader)
         {
-            StoreMetrics.HeartbeatSendFailures.Add();
+            ReplicationMetrics.HeartbeatSendFailures.Add();
             lateness.TellHeartbeat(skipped);
         }
         if (skipped > options.HeartbeatInterval * 10)
@@ -376,7 +376,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         ApplyTimes.Record(replica.State.LastApplied.Operations, apply.TotalSeconds);
         if (apply > options.SlowApply)
         {
-            StoreMetrics.SlowApplies.Add();
+            ReplicationMetrics.SlowApplies.Add();
             if (slowApplies.TryAcquire(out var suppressed))
                 ReplicationLog.ApplySlow(
                     logger,
@@ -465,7 +465,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
                     or StoreError.NoLeader
             )
             {
-                StoreMetrics.ProposalsFailed.Add();
+                ReplicationMetrics.ProposalsFailed.Add();
             }
             if (!answers.Remove(replies[i].RequestId, out var answer))
                 continue;
@@ -473,7 +473,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
                 (request.Applying, request.Applied) = (applying, applied);
             answer.TrySetResult(replies[i]);
         }
-        StoreMetrics.ProposalsPending.Set(replica.PendingCount);
+        ReplicationMetrics.ProposalsPending.Set(replica.PendingCount);
     }
 
     void Answer(IReadOnlyList<ReadReply> replies)
@@ -482,7 +482,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         {
             if (replies[i].Error != StoreError.None)
             {
-                StoreMetrics.ReadIndexesFailed.Add();
+                ReplicationMetrics.ReadIndexesFailed.Add();
                 lateness.TellRead(replies[i].Error);
             }
             if (reads.Remove(replies[i].ReadId, out var read))
@@ -497,7 +497,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         knownLeader = status.Leader;
         steps.LeaderChanged(hasLeader: !knownLeader.IsNone);
         if (!knownLeader.IsNone)
-            StoreMetrics.LeaderChanges.Add();
+            ReplicationMetrics.LeaderChanges.Add();
         LeadershipChanged?.Invoke(status);
         RetryRenewals();
     }

@@ -52,7 +52,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         }
         catch (Exception e)
         {
-            StoreMetrics.SnapshotReceiveFailures.Add(1, new KeyValuePair<string, object?>("From", from.ToString()));
+            SnapshotMetrics.ReceiveFailures.Of(("From", from.ToString())).Add();
             if ((e is StorageException ? e.Message : channel.AbortReason) is not { } reason)
                 throw;
             // The sender sees the connection close and tries again.
@@ -80,7 +80,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
                 await arrived.CancelAsync();
                 Check(received, new(from, self, term, received.Metadata));
                 SnapshotLog.SnapshotReceived(logger, from.ToString(), received.Metadata.Index.Value);
-                StoreMetrics.SnapshotsReceived.Add(1, new KeyValuePair<string, object?>("From", from.ToString()));
+                SnapshotMetrics.Received.Of(("From", from.ToString())).Add();
                 await OfferAsync(received, from, term);
             }
             finally

@@ -69,10 +69,7 @@ sealed class SnapshotOutbox(
         }
         finally
         {
-            (delivered ? StoreMetrics.SnapshotsSent : StoreMetrics.SnapshotSendFailures).Add(
-                1,
-                new KeyValuePair<string, object?>("To", to.ToString())
-            );
+            (delivered ? SnapshotMetrics.Sent : SnapshotMetrics.SendFailures).Of(("To", to.ToString())).Add();
             // Within the lock: else the next one could be made before the end of this one is told.
             lock (gate)
             {

@@ -31,7 +31,7 @@ sealed class AuditLimiter(AuditLog log, TimeProvider time)
             if (suppressed++ == 0)
                 _ = SummarizeAsync();
         }
-        StoreMetrics.AuditEventsSuppressed.Add();
+        AuditMetrics.Suppressed.Add();
         return false;
     }
 

@@ -22,7 +22,7 @@ sealed class AuditLog : IAsyncDisposable
     AuditLog(AuditLevel level, LogOutput output, TimeProvider time, MemoryBudget memory)
     {
         (Level, this.time) = (level, time);
-        this.output = new(output, (int)memory.AuditQueue, StoreMetrics.AuditEventsDropped, dropped =>
+        this.output = new(output, (int)memory.AuditQueue, AuditMetrics.Dropped, dropped =>
             Encoding.UTF8.GetBytes($"{{\"time\":\"{Now:O}\",\"dropped\":{dropped}}}\n")
         );
     }

@@ -38,29 +38,28 @@ sealed class GrpcMetrics
 
     static GrpcMetrics()
     {
-        var table = StoreMetrics.Table;
-        table.Add("grpc_server_started_total", "counter", "Total number of RPCs started on the server.", () =>
+        MetricRegistry.Add("grpc_server_started_total", "counter", "Total number of RPCs started on the server.", () =>
             ByPath.Values.Select(m => new Sample(m.labels, m.started.Value))
         );
-        table.Add(
+        MetricRegistry.Add(
             "grpc_server_handled_total",
             "counter",
             "Total number of RPCs completed on the server, regardless of success or failure.",
             () => ByPath.Values.SelectMany(m => m.Handled())
         );
-        table.Add(
+        MetricRegistry.Add(
             "grpc_server_msg_received_total",
             "counter",
             "Total number of RPC stream messages received on the server.",
             () => ByPath.Values.Select(m => new Sample(m.labels, m.isUnary ? m.started.Value : m.received.Value))
         );
-        table.Add(
+        MetricRegistry.Add(
             "grpc_server_msg_sent_total",
             "counter",
             "Total number of gRPC stream messages sent by the server.",
             () => ByPath.Values.Select(m => new Sample(m.labels, m.isUnary ? m.handled[0].Value : m.sent.Value))
         );
-        table.Add(
+        MetricRegistry.Add(
             "grpc_server_handling_seconds",
             "histogram",
             "Histogram of response latency (seconds) of gRPC that had been application-level handled by the server.",
@@ -92,7 +91,7 @@ sealed class GrpcMetrics
         if (kind != "Range")
             return;
         var (good, bad) = (TimesOf(failed: false, onlyRead: true), TimesOf(failed: true, onlyRead: true));
-        StoreMetrics.Table.Add("etcd_server_range_duration_seconds", "histogram", "How long ranges took.", () =>
+        MetricRegistry.Add("etcd_server_range_duration_seconds", "histogram", "How long ranges took.", () =>
             good.Samples("success=\"true\"").Concat(bad.Samples("success=\"false\""))
         );
     }
@@ -110,7 +109,7 @@ sealed class GrpcMetrics
         };
 
     Histogram TimesOf(bool failed, bool onlyRead) =>
-        times[(onlyRead ? 2 : 0) + (failed ? 1 : 0)] ??= StoreMetrics.RequestSeconds.Of(
+        times[(onlyRead ? 2 : 0) + (failed ? 1 : 0)] ??= TrafficMetrics.RequestSeconds.Of(
             ("type", onlyRead && kind == "Txn" ? "ReadonlyTxn" : kind!),
             ("success", failed ? "false" : "true")
         );

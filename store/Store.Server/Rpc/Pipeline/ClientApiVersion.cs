@@ -19,7 +19,7 @@ static class ClientApiVersion
     /// <summary>Clients can make up versions; each takes memory.</summary>
     const int VersionsMax = 64;
 
-    static readonly LabeledCounter Requests = StoreMetrics.LabelledCounter(
+    static readonly Labeled<Counter> Requests = MetricRegistry.LabeledCounter(
         "etcd_server_client_requests_total",
         "The total number of client requests per client version."
     );

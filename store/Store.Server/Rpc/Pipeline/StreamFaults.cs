@@ -23,7 +23,7 @@ sealed class StreamFaults(INode loop, ILoggerFactory logging) : Interceptor
     {
         var metrics = GrpcMetrics.Of(context.Method);
         metrics?.Received();
-        StoreMetrics.ClientReceivedBytes.Add(BytesOf(request));
+        TrafficMetrics.ReceivedBytes.Add(BytesOf(request));
         return GuardAsync(context, () =>
             continuation(request, new Counted<TResponse>(responseStream, metrics), context)
         );
@@ -79,7 +79,7 @@ sealed class StreamFaults(INode loop, ILoggerFactory logging) : Interceptor
             if (!await requests.MoveNext(cancellationToken))
                 return false;
             metrics?.Received();
-            StoreMetrics.ClientReceivedBytes.Add(BytesOf(Current));
+            TrafficMetrics.ReceivedBytes.Add(BytesOf(Current));
             return true;
         }
     }
@@ -98,7 +98,7 @@ sealed class StreamFaults(INode loop, ILoggerFactory logging) : Interceptor
         public Task WriteAsync(T message, CancellationToken cancellationToken)
         {
             metrics?.Sent();
-            StoreMetrics.ClientSentBytes.Add(BytesOf(message));
+            TrafficMetrics.SentBytes.Add(BytesOf(message));
             return responses.WriteAsync(message, cancellationToken);
         }
     }

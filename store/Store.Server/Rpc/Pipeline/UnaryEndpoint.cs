@@ -191,7 +191,7 @@ sealed class UnaryEndpoint(
                 if (GrpcFrame.TryRead(buffer, messageBytesMax, out var message, out var compressed, out var problem))
                 {
                     ValueTask<RpcResult> call = default;
-                    StoreMetrics.ClientReceivedBytes.Add(buffer.Length);
+                    TrafficMetrics.ReceivedBytes.Add(buffer.Length);
                     if (compressed && problem is null)
                     {
                         arrival ??= new(http, flow.SendTimeout.Time);
@@ -389,7 +389,7 @@ sealed class UnaryEndpoint(
         await answer.WriteAsync(writer, flow.SendTimeout);
         if (size > ShortAnswerBytes)
             await flow.SendTimeout.FlushAsync(writer);
-        StoreMetrics.ClientSentBytes.Add(size + GrpcFrame.PrefixBytes);
+        TrafficMetrics.SentBytes.Add(size + GrpcFrame.PrefixBytes);
         http.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers[StatusName] = "0";
         return StatusCode.OK;
     }

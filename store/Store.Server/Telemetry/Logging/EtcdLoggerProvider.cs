@@ -42,8 +42,7 @@ sealed class EtcdLoggerProvider(ImmutableArray<LogOutput> outputs, LogOptions op
         var outputs = options.Outputs.Select(name => LogOutput.Named(name, options.Rotation, time)).ToList();
         return new([.. outputs.Select(Queue)], options, time);
 
-        LogOutput Queue(LogOutput output) =>
-            new QueuedOutput(output, QueuedBytesMax, StoreMetrics.LogLinesDropped, Notice);
+        LogOutput Queue(LogOutput output) => new QueuedOutput(output, QueuedBytesMax, LogMetrics.LinesDropped, Notice);
 
         ReadOnlyMemory<byte> Notice(long dropped)
         {

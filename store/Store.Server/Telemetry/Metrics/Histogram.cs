@@ -1,15 +1,17 @@
-using System.Collections.Concurrent;
-
 namespace Store.Server;
 
 /// <summary>A thread-safe Prometheus histogram. Recording a value takes two atomic additions.</summary>
-public sealed class Histogram(double[] bounds)
+public sealed class Histogram(double[] bounds) : IMetric
 {
     /// <summary>One more than there are bounds: the last is for all above them.</summary>
     readonly long[] counts = new long[bounds.Length + 1];
     double sum;
 
     public long Count => counts.Sum();
+
+    /// <summary>Returns bucket bounds that double from the first one.</summary>
+    public static double[] Doubling(double first, int count) =>
+        [.. Enumerable.Range(0, count).Select(n => Math.ScaleB(first, n))];
 
     public void Record(double value)
     {
@@ -22,8 +24,7 @@ public sealed class Histogram(double[] bounds)
             before = seen;
     }
 
-    /// <param name="labels">Without those of the buckets.</param>
-    internal IEnumerable<Sample> Samples(string labels)
+    public IEnumerable<Sample> Samples(string labels)
     {
         var total = 0L;
         var prefix = labels.Length == 0 ? "" : labels + ",";
@@ -36,18 +37,4 @@ public sealed class Histogram(double[] bounds)
         yield return new(labels, Volatile.Read(ref sum), "_sum");
         yield return new(labels, total, "_count");
     }
-}
-
-/// <summary>One <see cref="Histogram"/> per label set, created on first use.</summary>
-public sealed class LabeledHistogram(double[] bounds)
-{
-    readonly ConcurrentDictionary<string, Histogram> distributions = new(StringComparer.Ordinal);
-
-    public Histogram Of(params IEnumerable<(string Name, string Value)> labels) =>
-        distributions.GetOrAdd(Labels.Of(labels), _ => new(bounds));
-
-    public void Record(double value, KeyValuePair<string, object?> label) =>
-        Of((label.Key, label.Value?.ToString() ?? "")).Record(value);
-
-    internal IEnumerable<Sample> Samples => distributions.SelectMany(one => one.Value.Samples(one.Key));
 }

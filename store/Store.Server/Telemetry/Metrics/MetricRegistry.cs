@@ -4,63 +4,58 @@ using System.Text;
 
 namespace Store.Server;
 
-/// <summary>One number of a metric.</summary>
-/// <param name="Labels">As <see cref="Labels.Of"/> writes them; empty for none.</param>
-/// <param name="Suffix">After the metric's name: histograms have _bucket, _sum and _count.</param>
-readonly record struct Sample(string Labels, double Value, string Suffix = "");
-
-/// <param name="Type">counter, gauge or histogram.</param>
-/// <param name="Read">Called when somebody looks.</param>
-sealed record Metric(string Name, string Type, string Help, Func<IEnumerable<Sample>> Read);
-
-/// <summary>Labels in the order in which etcd has them, so that a script that greps for a series finds it.</summary>
-static class Labels
-{
-    public static string Of(params IEnumerable<(string Name, string Value)> labels) =>
-        string.Join(
-            ',',
-            labels
-                .OrderBy(label => label.Name, StringComparer.Ordinal)
-                .Select(label => $"{label.Name}=\"{Escape(label.Value)}\"")
-        );
-
-    static string Escape(string value) =>
-        value.AsSpan().ContainsAny('\\', '"', '\n')
-            ? value
-                .Replace("\\", "\\\\", StringComparison.Ordinal)
-                .Replace("\"", "\\\"", StringComparison.Ordinal)
-                .Replace("\n", "\\n", StringComparison.Ordinal)
-            : value;
-}
-
 /// <summary>
-/// Every metric of this process, and the text in which Prometheus reads them. OpenTelemetry's exporter, used before,
-/// wrote "name{} 2", on which scripts fail, knew a series only
-/// after its first value, and took a hundred nanoseconds for each value of a histogram.
+/// Holds the metrics of this process and writes them in the Prometheus text format. It is static, as a process runs one
+/// member. Each feature declares its metrics as static fields, and the host initializes those classes at startup.
 /// </summary>
-sealed class MetricRegistry
+static class MetricRegistry
 {
-    readonly SortedDictionary<string, Metric> metrics = new(StringComparer.Ordinal);
+    static readonly SortedDictionary<string, Family> Families = new(StringComparer.Ordinal);
 
-    /// <summary>One of the same name before is replaced.</summary>
-    public void Add(string name, string type, string help, Func<IEnumerable<Sample>> read)
+    /// <summary>Registers a metric, replacing any of the same name.</summary>
+    /// <param name="type">counter, gauge or histogram.</param>
+    /// <param name="read">Called on each scrape.</param>
+    public static void Add(string name, string type, string help, Func<IEnumerable<Sample>> read)
     {
-        lock (metrics)
-            metrics[name] = new(name, type, help, read);
+        lock (Families)
+            Families[name] = new(name, type, help, read);
     }
 
-    public void AddGauge(string name, string help, Func<double> read) =>
-        Add(name, "gauge", help, () => [new("", read())]);
-
-    public void AddCounter(string name, string help, Func<double> read) =>
+    public static void Counter(string name, string help, Func<double> read) =>
         Add(name, "counter", help, () => [new("", read())]);
 
-    /// <summary>The text format, version 0.0.4.</summary>
-    public void Write(IBufferWriter<byte> output)
+    public static void Gauge(string name, string help, Func<double> read) =>
+        Add(name, "gauge", help, () => [new("", read())]);
+
+    public static Counter Counter(string name, string help) => Add(new Counter(), name, "counter", help);
+
+    public static Counter Gauge(string name, string help) => Add(new Counter(), name, "gauge", help);
+
+    public static Histogram Histogram(string name, string help, double[] bounds) =>
+        Add(new Histogram(bounds), name, "histogram", help);
+
+    public static Labeled<Counter> LabeledCounter(string name, string help) =>
+        Add(new Labeled<Counter>(() => new()), name, "counter", help);
+
+    public static Labeled<Counter> LabeledGauge(string name, string help) =>
+        Add(new Labeled<Counter>(() => new()), name, "gauge", help);
+
+    public static Labeled<Histogram> LabeledHistogram(string name, string help, double[] bounds) =>
+        Add(new Labeled<Histogram>(() => new(bounds)), name, "histogram", help);
+
+    static T Add<T>(T metric, string name, string type, string help)
+        where T : IMetric
     {
-        Metric[] all;
-        lock (metrics)
-            all = [.. metrics.Values];
+        Add(name, type, help, () => metric.Samples(""));
+        return metric;
+    }
+
+    /// <summary>The text format, version 0.0.4.</summary>
+    public static void Write(IBufferWriter<byte> output)
+    {
+        Family[] all;
+        lock (Families)
+            all = [.. Families.Values];
         var text = new StringBuilder();
         foreach (var metric in all)
         {
@@ -81,4 +76,6 @@ sealed class MetricRegistry
 
     internal static string Number(double value) =>
         double.IsPositiveInfinity(value) ? "+Inf" : value.ToString("R", CultureInfo.InvariantCulture);
+
+    sealed record Family(string Name, string Type, string Help, Func<IEnumerable<Sample>> Read);
 }

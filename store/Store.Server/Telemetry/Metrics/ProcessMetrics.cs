@@ -12,7 +12,7 @@ static class ProcessMetrics
     /// <summary>Kernel clock ticks a second in /proc: fixed at 100 on every Linux that .NET runs on.</summary>
     public const double TicksPerSecond = 100;
 
-    public static void Observe(MetricRegistry table)
+    public static void Register()
     {
         // A chroot may have no /proc. The Go client omits these metrics there, too.
         if (!Directory.Exists(Folder))
@@ -20,27 +20,37 @@ static class ProcessMetrics
         var startTime = new DateTimeOffset(Process.GetCurrentProcess().StartTime).ToUnixTimeMilliseconds() / 1000.0;
         var fdLimit = FileLimit;
         var memoryLimit = Limit(LibC.AddressSpaceLimit);
-        table.AddGauge("process_resident_memory_bytes", "Resident memory size in bytes.", () => Environment.WorkingSet);
-        table.AddGauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", () =>
+        MetricRegistry.Gauge("process_resident_memory_bytes", "Resident memory size in bytes.", () =>
+            Environment.WorkingSet
+        );
+        MetricRegistry.Gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", () =>
             Field("/proc/self/statm", 0) * Environment.SystemPageSize
         );
-        table.AddGauge("process_virtual_memory_max_bytes", "Maximum amount of virtual memory available in bytes.", () =>
-            memoryLimit
+        MetricRegistry.Gauge(
+            "process_virtual_memory_max_bytes",
+            "Maximum amount of virtual memory available in bytes.",
+            () => memoryLimit
         );
-        table.AddGauge("process_open_fds", "Number of open file descriptors.", OpenFiles);
-        table.AddGauge("process_max_fds", "Maximum number of open file descriptors.", () => fdLimit);
-        table.AddGauge("process_start_time_seconds", "Start time of the process since unix epoch in seconds.", () =>
-            startTime
+        MetricRegistry.Gauge("process_open_fds", "Number of open file descriptors.", OpenFiles);
+        MetricRegistry.Gauge("process_max_fds", "Maximum number of open file descriptors.", () => fdLimit);
+        MetricRegistry.Gauge(
+            "process_start_time_seconds",
+            "Start time of the process since unix epoch in seconds.",
+            () => startTime
         );
-        table.AddGauge("os_fd_used", "The number of used file descriptors.", OpenFiles);
-        table.AddGauge("os_fd_limit", "The file descriptor limit.", () => fdLimit);
-        table.AddCounter("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.", CpuSeconds);
-        table.AddCounter(
+        MetricRegistry.Gauge("os_fd_used", "The number of used file descriptors.", OpenFiles);
+        MetricRegistry.Gauge("os_fd_limit", "The file descriptor limit.", () => fdLimit);
+        MetricRegistry.Counter(
+            "process_cpu_seconds_total",
+            "Total user and system CPU time spent in seconds.",
+            CpuSeconds
+        );
+        MetricRegistry.Counter(
             "process_network_receive_bytes_total",
             "Number of bytes received by the process over the network.",
             () => NetworkBytes("InOctets")
         );
-        table.AddCounter(
+        MetricRegistry.Counter(
             "process_network_transmit_bytes_total",
             "Number of bytes sent by the process over the network.",
             () => NetworkBytes("OutOctets")

@@ -8,37 +8,44 @@ static class RuntimeMetrics
 {
     static readonly string[] Generations = ["gen0", "gen1", "gen2", "loh", "poh"];
 
-    public static void Observe(MetricRegistry table)
+    public static void Register()
     {
-        table.Add("dotnet_gc_collections_total", "counter", "Collections since the start.", () =>
+        MetricRegistry.Add("dotnet_gc_collections_total", "counter", "Collections since the start.", () =>
             Enumerable.Range(0, GC.MaxGeneration + 1).Select(n => Of(n, GC.CollectionCount(n)))
         );
-        table.AddCounter("dotnet_gc_pause_time_seconds_total", "Time for which collections held everything up.", () =>
-            GC.GetTotalPauseDuration().TotalSeconds
+        MetricRegistry.Counter(
+            "dotnet_gc_pause_time_seconds_total",
+            "Time for which collections held everything up.",
+            () => GC.GetTotalPauseDuration().TotalSeconds
         );
-        table.AddCounter("dotnet_gc_heap_total_allocated_bytes_total", "Bytes allocated since the start.", () =>
+        MetricRegistry.Counter("dotnet_gc_heap_total_allocated_bytes_total", "Bytes allocated since the start.", () =>
             GC.GetTotalAllocatedBytes()
         );
-        table.Add("dotnet_gc_last_collection_heap_size_bytes", "gauge", "Heap after the last collection.", () =>
-            OfEach(generation => generation.SizeAfterBytes)
+        MetricRegistry.Add(
+            "dotnet_gc_last_collection_heap_size_bytes",
+            "gauge",
+            "Heap after the last collection.",
+            () => OfEach(generation => generation.SizeAfterBytes)
         );
-        table.Add(
+        MetricRegistry.Add(
             "dotnet_gc_last_collection_heap_fragmentation_size_bytes",
             "gauge",
             "Holes in the heap after the last collection.",
             () => OfEach(generation => generation.FragmentationAfterBytes)
         );
-        table.AddGauge("dotnet_thread_pool_threads", "Threads of the thread pool.", () => ThreadPool.ThreadCount);
-        table.AddGauge("dotnet_thread_pool_queue_length", "Work that waits for a thread of the pool.", () =>
+        MetricRegistry.Gauge("dotnet_thread_pool_threads", "Threads of the thread pool.", () => ThreadPool.ThreadCount);
+        MetricRegistry.Gauge("dotnet_thread_pool_queue_length", "Work that waits for a thread of the pool.", () =>
             ThreadPool.PendingWorkItemCount
         );
-        table.AddCounter("dotnet_thread_pool_work_item_count_total", "Work that the thread pool has done.", () =>
+        MetricRegistry.Counter("dotnet_thread_pool_work_item_count_total", "Work that the thread pool has done.", () =>
             ThreadPool.CompletedWorkItemCount
         );
-        table.AddCounter("dotnet_monitor_lock_contentions_total", "How often a thread had to wait for a lock.", () =>
-            Monitor.LockContentionCount
+        MetricRegistry.Counter(
+            "dotnet_monitor_lock_contentions_total",
+            "How often a thread had to wait for a lock.",
+            () => Monitor.LockContentionCount
         );
-        table.AddGauge("dotnet_timers", "Timers that run.", () => Timer.ActiveCount);
+        MetricRegistry.Gauge("dotnet_timers", "Timers that run.", () => Timer.ActiveCount);
     }
 
     static Sample[] OfEach(Func<GCGenerationInfo, long> value)

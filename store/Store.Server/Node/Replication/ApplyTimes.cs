@@ -21,7 +21,7 @@ static class ApplyTimes
     }
 
     static Histogram Of(Operation operation) =>
-        StoreMetrics.ApplySeconds.Of(("version", "v3"), ("op", NameOf(operation)), ("success", "true"));
+        ReplicationMetrics.ApplySeconds.Of(("version", "v3"), ("op", NameOf(operation)), ("success", "true"));
 
     internal static string NameOf(Operation operation) =>
         operation switch

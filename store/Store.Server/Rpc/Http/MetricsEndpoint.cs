@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Compression;
-using System.Runtime.CompilerServices;
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -15,29 +14,19 @@ static class MetricsEndpoint
     static readonly CoalescedPage Plain = new(Write),
         Packed = new(() => Pack(Write()));
 
+    static readonly Counter Running = MetricRegistry.Gauge(
+        "promhttp_metric_handler_requests_in_flight",
+        "Current number of scrapes being served."
+    );
     static readonly Counter Served = new();
-    static int running;
 
-    /// <summary>Before anything is measured: whatever has a name stands on the page from the start.</summary>
-    public static void Open()
-    {
-        var table = StoreMetrics.Table;
-        ProcessMetrics.Observe(table);
-        RuntimeMetrics.Observe(table);
-        RuntimeHelpers.RunClassConstructor(typeof(GrpcMetrics).TypeHandle);
-        RuntimeHelpers.RunClassConstructor(typeof(HealthMetrics).TypeHandle);
-        RuntimeHelpers.RunClassConstructor(typeof(FlowControlMetrics).TypeHandle);
-        RuntimeHelpers.RunClassConstructor(typeof(ClientApiVersion).TypeHandle);
-        table.AddGauge("promhttp_metric_handler_requests_in_flight", "Current number of scrapes being served.", () =>
-            running
-        );
-        table.Add(
+    static MetricsEndpoint() =>
+        MetricRegistry.Add(
             "promhttp_metric_handler_requests_total",
             "counter",
             "Total number of scrapes by HTTP status code.",
             () => [new("code=\"200\"", Served.Value), new("code=\"500\"", 0), new("code=\"503\"", 0)]
         );
-    }
 
     /// <summary>A connection feature that allows one scrape at a time. An HTTP/2 client could otherwise request
     /// thousands of pages and read none.</summary>
@@ -49,7 +38,7 @@ static class MetricsEndpoint
     public static async Task ServeAsync(HttpContext http)
     {
         using var turn = await http.Features.GetRequiredFeature<Reader>().Scrapes.AcquireAsync(1, http.RequestAborted);
-        Interlocked.Increment(ref running);
+        Running.Add(1);
         try
         {
             var page = Plain;
@@ -65,14 +54,14 @@ static class MetricsEndpoint
         }
         finally
         {
-            Interlocked.Decrement(ref running);
+            Running.Add(-1);
         }
     }
 
     static ReadOnlyMemory<byte> Write()
     {
         var text = new ArrayBufferWriter<byte>(256 << 10);
-        StoreMetrics.Table.Write(text);
+        MetricRegistry.Write(text);
         return text.WrittenMemory;
     }
 

@@ -1,0 +1,32 @@
+using System.Runtime.CompilerServices;
+
+namespace Store.Server;
+
+/// <summary>Registers the metrics of every feature at startup. As in etcd, a series without labels exists before its
+/// first event, because alerts compare it with zero.</summary>
+static class MetricRegistration
+{
+    public static void RegisterAll()
+    {
+        ProcessMetrics.Register();
+        RuntimeMetrics.Register();
+        // Native AOT supports this call only with a constant type, so it cannot be a loop.
+        RuntimeHelpers.RunClassConstructor(typeof(LogMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(ConnectionMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(StorageMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(PeerMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(SnapshotMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(ReplicationMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(DiskMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(TrafficMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(FlowControlMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(AuditMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(GrpcMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(ClientApiVersion).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(KvMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(WatchMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(ClusterMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(MaintenanceMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(HealthMetrics).TypeHandle);
+    }
+}
