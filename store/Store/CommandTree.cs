@@ -42,7 +42,7 @@ static class CommandTree
         ];
         // The member's flags are here only for completion: CommandLine parses them, in etcd's syntax.
         var flags = MemberFlagOptions.Only([.. FlagTable.Documented.Select(flag => flag.Name).Except(["help"])]);
-        var root = new Command("store").With(flags.All);
+        var root = new Command("store").WithOptions(flags.All);
         Array.ForEach(commands, root.Add);
         return root;
     }

@@ -50,7 +50,7 @@ static class CommandOptions
         return option;
     }
 
-    public static Command With(this Command command, IEnumerable<Option> options)
+    public static Command WithOptions(this Command command, IEnumerable<Option> options)
     {
         foreach (var option in options)
             command.Add(option);
@@ -58,25 +58,25 @@ static class CommandOptions
     }
 
     /// <summary>Returns whether the user gave the option. A switch that is set to false does not count.</summary>
-    public static bool Has(this ParseResult parsed, Option option) =>
+    public static bool IsGiven(this ParseResult parsed, Option option) =>
         option is Option<bool> flag ? parsed.GetValue(flag) : parsed.GetResult(option) is { Implicit: false };
 
-    public static string Format(this ParseResult parsed) =>
+    public static string GetFormat(this ParseResult parsed) =>
         (parsed.GetValue(WriteOut) ?? "simple") is var format && Formats.Contains(format)
             ? format
             : throw Invalid(WriteOut, $"one of {string.Join(", ", Formats)}", format);
 
-    public static long? Number(this ParseResult parsed, Option<string> option) =>
+    public static long? GetNumber(this ParseResult parsed, Option<string> option) =>
         parsed.GetValue(option) is not { } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
         : throw Invalid(option, "a whole number from 0 on", text);
 
-    public static TimeSpan? Duration(this ParseResult parsed, Option<string> option) =>
+    public static TimeSpan? GetDuration(this ParseResult parsed, Option<string> option) =>
         parsed.GetValue(option) is not { } text ? null
         : GoDuration.Parse(text) is { Ticks: >= 0 } duration ? duration
         : throw Invalid(option, "a duration such as 500ms, 5s or 1h30m", text);
 
-    public static Uri? Url(this ParseResult parsed, Option<string> option) =>
+    public static Uri? GetUrl(this ParseResult parsed, Option<string> option) =>
         parsed.GetValue(option) is { } text ? ParseUrl(option, text) : null;
 
     public static Uri ParseUrl(Option option, string text) =>

@@ -18,9 +18,9 @@ static class CredentialOptions
 
     public static MemberOptions Read(ParseResult parsed, Uri endpoint)
     {
-        if (parsed.Has(CertFile) != parsed.Has(KeyFile))
+        if (parsed.IsGiven(CertFile) != parsed.IsGiven(KeyFile))
             throw new ConfigurationException("--cert and --key go together");
-        if (parsed.Has(User) != parsed.Has(PasswordFile))
+        if (parsed.IsGiven(User) != parsed.IsGiven(PasswordFile))
             throw new ConfigurationException("--user and --password-file go together");
         return new(
             endpoint,

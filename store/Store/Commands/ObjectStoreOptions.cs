@@ -53,7 +53,7 @@ static class ObjectStoreOptions
         {
             LocationOptions.S3 bucket => bucket with
             {
-                Endpoint = parsed.Url(S3Endpoint),
+                Endpoint = parsed.GetUrl(S3Endpoint),
                 Region = parsed.GetValue(S3Region),
                 PathStyle = parsed.GetValue(S3PathStyle),
                 CredentialsFolder = parsed.GetValue(S3Credentials),
@@ -63,7 +63,7 @@ static class ObjectStoreOptions
             LocationOptions.Azure container => container with
             {
                 Account = parsed.GetValue(AzureAccount),
-                Endpoint = parsed.Url(AzureEndpoint),
+                Endpoint = parsed.GetUrl(AzureEndpoint),
                 CredentialsFolder = parsed.GetValue(AzureCredentials),
             },
             var other => other,
@@ -71,7 +71,7 @@ static class ObjectStoreOptions
 
         void Reject(Option[] options, string form)
         {
-            if (options.FirstOrDefault(parsed.Has) is { } stray)
+            if (options.FirstOrDefault(parsed.IsGiven) is { } stray)
                 throw new ConfigurationException($"{stray.Name} goes with a location {form}, and {source} is {text}");
         }
     }

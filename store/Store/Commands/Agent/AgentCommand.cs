@@ -108,11 +108,11 @@ static class AgentCommand
     public static Command Create()
     {
         var command = new Command("agent", Description)
-            .With([Location, .. ObjectStoreOptions.All, EncryptionKey, ScratchDir, ScratchLimit])
-            .With([Endpoint, .. CredentialOptions.All])
-            .With([DeltaInterval, FullInterval, FullRateLimit, DrillInterval])
-            .With([KeepDays, KeepHourly, KeepDaily, KeepWeekly, KeepMin, GarbageGrace])
-            .With([MetricsUrl, ControlUrl, .. Logging.All]);
+            .WithOptions([Location, .. ObjectStoreOptions.All, EncryptionKey, ScratchDir, ScratchLimit])
+            .WithOptions([Endpoint, .. CredentialOptions.All])
+            .WithOptions([DeltaInterval, FullInterval, FullRateLimit, DrillInterval])
+            .WithOptions([KeepDays, KeepHourly, KeepDaily, KeepWeekly, KeepMin, GarbageGrace])
+            .WithOptions([MetricsUrl, ControlUrl, .. Logging.All]);
         command.SetAction(RunAsync);
         return command;
     }
@@ -136,12 +136,12 @@ static class AgentCommand
             EncryptionKeyFile = parsed.GetValue(EncryptionKey),
             // A subdirectory, because the agent empties it and the directory may contain other files.
             ScratchFolder = Path.GetFullPath(Path.Combine(parsed.GetRequiredValue(ScratchDir), "unfinished")),
-            ScratchBytesMax = parsed.Number(ScratchLimit),
-            Member = CredentialOptions.Read(parsed, parsed.Url(Endpoint)!),
+            ScratchBytesMax = parsed.GetNumber(ScratchLimit),
+            Member = CredentialOptions.Read(parsed, parsed.GetUrl(Endpoint)!),
             Schedule = new(Positive(FullInterval), Positive(DeltaInterval)),
             Retention = new(
                 // A user who asks for hours of retention should not pay for days.
-                parsed.Has(KeepHourly) && !parsed.Has(KeepDays)
+                parsed.IsGiven(KeepHourly) && !parsed.IsGiven(KeepDays)
                     ? 0
                     : Count(KeepDays),
                 Count(KeepHourly),
@@ -149,24 +149,24 @@ static class AgentCommand
                 Count(KeepWeekly),
                 Count(KeepMin)
             ),
-            FullRateLimit = parsed.Number(FullRateLimit)!.Value,
-            DrillInterval = parsed.Duration(DrillInterval)!.Value,
+            FullRateLimit = parsed.GetNumber(FullRateLimit)!.Value,
+            DrillInterval = parsed.GetDuration(DrillInterval)!.Value,
             GarbageGrace = Positive(GarbageGrace),
-            ListenUrl = parsed.Url(MetricsUrl)!,
-            ControlUrl = parsed.Url(ControlUrl),
+            ListenUrl = parsed.GetUrl(MetricsUrl)!,
+            ControlUrl = parsed.GetUrl(ControlUrl),
             RequestToken = Environment.GetEnvironmentVariable("STORE_REQUEST_TOKEN"),
         };
 
         TimeSpan Positive(Option<string> option) =>
-            parsed.Duration(option) is { Ticks: > 0 } duration
+            parsed.GetDuration(option) is { Ticks: > 0 } duration
                 ? duration
                 : throw new ConfigurationException($"{option.Name} must be greater than 0s");
 
         int Count(Option<string> option) =>
-            parsed.Number(option) is <= 100_000 and { } count
+            parsed.GetNumber(option) is <= 100_000 and { } count
                 ? (int)count
                 : throw new ConfigurationException(
-                    $"{option.Name} must be at most 100000, not {parsed.Number(option)}"
+                    $"{option.Name} must be at most 100000, not {parsed.GetNumber(option)}"
                 );
     }
 }

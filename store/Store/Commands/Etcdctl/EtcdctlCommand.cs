@@ -25,7 +25,7 @@ static class EtcdctlCommand
             new Command("endpoint") { EndpointHealthCommand.Create() },
             SnapshotCommand.Create(),
             EtcdPrograms.VersionCommand("etcdctl"),
-        }.With([
+        }.WithOptions([
             .. ConnectionOptions.All,
             EndpointHealthCommand.CommandTimeout,
             WriteOut,

@@ -32,7 +32,7 @@ static class InspectCommand
 
     static void Run(ParseResult parsed)
     {
-        var entries = (int)Math.Min(parsed.Number(Entries)!.Value, int.MaxValue);
+        var entries = (int)Math.Min(parsed.GetNumber(Entries)!.Value, int.MaxValue);
         using var directory = InspectedDirectory.Read(
             DataDirectoryOptions.DataDirectory(parsed),
             DataDirectoryOptions.WalDirectory(parsed)

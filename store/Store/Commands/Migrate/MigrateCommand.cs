@@ -56,8 +56,8 @@ static class MigrateCommand
     public static Command Create()
     {
         var command = new Command("migrate", Description)
-            .With([From, .. CredentialOptions.All, CredentialsDir])
-            .With([SwitchAtOnce, SwitchFile, StatusUrl, .. Member.All]);
+            .WithOptions([From, .. CredentialOptions.All, CredentialsDir])
+            .WithOptions([SwitchAtOnce, SwitchFile, StatusUrl, .. Member.All]);
         command.SetAction(RunAsync);
         return command;
     }
@@ -90,7 +90,7 @@ static class MigrateCommand
         if (parsed.GetValue(SwitchFile) is { } file)
         {
             await new UnattendedMigration(Open, member, file, OwnPod(), Report).RunAsync(
-                parsed.Url(StatusUrl)!,
+                parsed.GetUrl(StatusUrl)!,
                 signals.Stopping
             );
             return;
@@ -121,13 +121,13 @@ static class MigrateCommand
 
     static void Validate(ParseResult parsed)
     {
-        if (!parsed.Has(From))
+        if (!parsed.IsGiven(From))
             throw new ConfigurationException("--from must be a client URL of etcd, such as https://127.0.0.1:2379");
         if (parsed.GetValue<string>("--data-dir") is null)
             throw new ConfigurationException("--data-dir is required: the new data directory to create");
-        if (parsed.Has(StatusUrl) && !parsed.Has(SwitchFile))
+        if (parsed.IsGiven(StatusUrl) && !parsed.IsGiven(SwitchFile))
             throw new ConfigurationException("--listen-status-urls goes with --switch-file");
-        if (parsed.Url(StatusUrl) is not { Scheme: "http" })
+        if (parsed.GetUrl(StatusUrl) is not { Scheme: "http" })
             throw new ConfigurationException("--listen-status-urls must be an address such as http://127.0.0.1:2385");
     }
 

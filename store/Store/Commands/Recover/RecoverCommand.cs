@@ -45,7 +45,7 @@ static class RecoverCommand
     /// <summary>Returns whether any of the directories is usable.</summary>
     static bool Compare(IReadOnlyList<string> directories, ParseResult parsed, TextWriter output)
     {
-        if (parsed.Has(DataDirectoryOptions.WalDir) || parsed.Has(Yes))
+        if (parsed.IsGiven(DataDirectoryOptions.WalDir) || parsed.IsGiven(Yes))
             throw new ConfigurationException(
                 "several data directories are only compared: take --wal-dir and --yes away, or give the one"
                     + " --data-dir to go on with"
@@ -84,7 +84,7 @@ static class RecoverCommand
             return true;
         }
         RequireNoQuorum(candidate);
-        if (!parsed.Has(Yes))
+        if (!parsed.IsGiven(Yes))
         {
             output.Write($"Go on with this disk alone? Type '{Agreement}': ");
             var answer = input.ReadLine()?.Trim();

@@ -55,8 +55,8 @@ static class SalvageCommand
     public static Command Create()
     {
         var command = new Command("salvage", Description)
-            .With([DataDirectoryOptions.DataDir, DataDirectoryOptions.WalDir, OutputDir, Quarantine])
-            .With([Name, PeerUrls, ClusterToken, BumpRevision, WriteOut]);
+            .WithOptions([DataDirectoryOptions.DataDir, DataDirectoryOptions.WalDir, OutputDir, Quarantine])
+            .WithOptions([Name, PeerUrls, ClusterToken, BumpRevision, WriteOut]);
         command.SetAction(Run);
         return command;
     }
@@ -76,7 +76,7 @@ static class SalvageCommand
             report = WriteMember(salvage, parsed);
         var json = SalvageJson.Of(report);
         File.WriteAllText(report.SavedAt, json + "\n");
-        if (parsed.Format() == "json")
+        if (parsed.GetFormat() == "json")
             Console.WriteLine(json);
         else
             report.Write(Console.Out);
@@ -88,11 +88,11 @@ static class SalvageCommand
             throw new ConfigurationException(
                 "salvage each --data-dir into its own --output-dir, then compare the reports"
             );
-        if (!parsed.Has(OutputDir))
+        if (!parsed.IsGiven(OutputDir))
             throw new ConfigurationException("--output-dir is required: the new data directory to create");
-        if (parsed.Format() is not ("simple" or "json"))
-            throw new ConfigurationException($"--write-out must be simple or json, not '{parsed.Format()}'");
-        _ = parsed.Number(BumpRevision);
+        if (parsed.GetFormat() is not ("simple" or "json"))
+            throw new ConfigurationException($"--write-out must be simple or json, not '{parsed.GetFormat()}'");
+        _ = parsed.GetNumber(BumpRevision);
     }
 
     static SalvageReport WriteMember(DirectorySalvage salvage, ParseResult parsed)
@@ -105,7 +105,7 @@ static class SalvageCommand
         first = first with { HardState = first.HardState!.Value with { Term = new Term(2) } };
         // Other members may have acknowledged writes that never reached this one.
         var mayLackWrites = !losses.IsEmpty || view.Cluster.Members.Count != 1;
-        var bump = parsed.Number(BumpRevision) ?? (mayLackWrites ? RestoreOptions.Default.BumpRevision : 0);
+        var bump = parsed.GetNumber(BumpRevision) ?? (mayLackWrites ? RestoreOptions.Default.BumpRevision : 0);
         var options = new RestoreOptions(bump, MarkCompacted: bump > 0 || !losses.IsEmpty)
         {
             FormerLeases = losses.IsEmpty ? null : [],

@@ -31,12 +31,12 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
     public static BackupSource? Of(ParseResult parsed)
     {
         if (parsed.GetValue(From) is not { } from)
-            return Options.FirstOrDefault(parsed.Has) is { } stray
+            return Options.FirstOrDefault(parsed.IsGiven) is { } stray
                 ? throw new ConfigurationException($"{stray.Name} goes with --from, a location of backups")
                 : null;
         if (parsed.GetValue(SnapshotFile.Source) is not null)
             throw new ConfigurationException("there are a file and --from; give one of them");
-        if (SnapshotFile.HttpOptions.FirstOrDefault(parsed.Has) is { } ofFile)
+        if (SnapshotFile.DownloadOptions.FirstOrDefault(parsed.IsGiven) is { } ofFile)
             throw new ConfigurationException($"{ofFile.Name} goes with a file at a URL, and not with --from");
         return new(parsed, ObjectStoreOptions.Read(parsed, From.Name, from), TargetOf(parsed));
     }
@@ -108,9 +108,9 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
 
     static RecoveryTarget TargetOf(ParseResult parsed)
     {
-        if (parsed.Has(ToTime) && parsed.Has(ToRevision))
+        if (parsed.IsGiven(ToTime) && parsed.IsGiven(ToRevision))
             throw new ConfigurationException("give --to-time or --to-revision, not both");
-        if (parsed.Number(ToRevision) is { } revision)
+        if (parsed.GetNumber(ToRevision) is { } revision)
             return new RecoveryTarget.Revision(revision);
         if (parsed.GetValue(ToTime) is not { } text)
             return new RecoveryTarget.Latest();

@@ -64,11 +64,11 @@ static class SnapshotCommand
         };
         status.SetAction(parsed => Console.WriteLine(Status(parsed)));
         var restore = new Command("restore", RestoreDescription) { SnapshotFile.Source }
-            .With([.. Member.All, SkipHashCheck, BumpRevision, AboveRevision, MarkCompacted])
-            .With([RestoreScratch.Once, RestoreScratch.Parent, .. SnapshotFile.HttpOptions])
-            .With([.. BackupSource.Options, .. ObjectStoreOptions.All])
+            .WithOptions([.. Member.All, SkipHashCheck, BumpRevision, AboveRevision, MarkCompacted])
+            .WithOptions([RestoreScratch.Once, RestoreScratch.Parent, .. SnapshotFile.DownloadOptions])
+            .WithOptions([.. BackupSource.Options, .. ObjectStoreOptions.All])
             // etcdutl's size of bbolt's memory map.
-            .With([new Option<string>("--initial-memory-map-size") { Hidden = true }]);
+            .WithOptions([new Option<string>("--initial-memory-map-size") { Hidden = true }]);
         restore.SetAction(async parsed => Console.WriteLine(await RestoreAsync(parsed)));
         var snapshot = new Command("snapshot", "Inspect or restore a snapshot.") { status, restore, WriteOut };
         snapshot.SetAction(new HelpAction().Invoke);
@@ -78,12 +78,12 @@ static class SnapshotCommand
     static string Status(ParseResult parsed)
     {
         using var snapshot = SnapshotArchive.Open(parsed.GetRequiredValue(StatusFile), HashCheck.IfThere);
-        return SnapshotReport.Write(snapshot.Status(), parsed.Format());
+        return SnapshotReport.Write(snapshot.Status(), parsed.GetFormat());
     }
 
     static async Task<string> RestoreAsync(ParseResult parsed)
     {
-        var format = parsed.Format();
+        var format = parsed.GetFormat();
         var options = OptionsOf(parsed);
         var member = Member.Read(parsed);
         var (clusterId, self, members) = InitialMembership.Of(member);
@@ -121,14 +121,14 @@ static class SnapshotCommand
 
     static RestoreOptions OptionsOf(ParseResult parsed)
     {
-        var bump = parsed.Number(BumpRevision)!.Value;
+        var bump = parsed.GetNumber(BumpRevision)!.Value;
         var mark = parsed.GetResult(MarkCompacted) is { Implicit: false } ? parsed.GetValue(MarkCompacted) : bump > 0;
         if (bump > 0 != mark)
             throw new ConfigurationException(
                 "--mark-compacted and a --bump-revision above 0 go together: without the mark watchers would"
                     + " wait for revisions that nobody writes"
             );
-        var above = parsed.Number(AboveRevision) ?? 0;
+        var above = parsed.GetNumber(AboveRevision) ?? 0;
         if (above > 0 && bump == 0)
             throw new ConfigurationException(
                 "--above-revision goes with a --bump-revision above 0: what is restored has to differ from"

@@ -31,7 +31,7 @@ sealed class SnapshotFile(string name, string path, RestoreScratch? scratch) : I
         "With a URL: reject addresses of this machine and of private networks."
     );
 
-    public static readonly IReadOnlyList<Option> HttpOptions = [Authorization, CaFile, PublicHostsOnly];
+    public static readonly IReadOnlyList<Option> DownloadOptions = [Authorization, CaFile, PublicHostsOnly];
 
     /// <exception cref="ConfigurationException">Flags do not fit together.</exception>
     /// <exception cref="BackupException">It cannot be had, or does not fit onto the disk.</exception>
@@ -44,10 +44,10 @@ sealed class SnapshotFile(string name, string path, RestoreScratch? scratch) : I
                 ? uri
                 : null;
         var unfit =
-            url is null ? [.. HttpOptions, RestoreScratch.Parent, .. ObjectStoreOptions.All]
+            url is null ? [.. DownloadOptions, RestoreScratch.Parent, .. ObjectStoreOptions.All]
             : url.Scheme is "http" or "https" ? ObjectStoreOptions.All
-            : HttpOptions;
-        if (unfit.FirstOrDefault(parsed.Has) is { } stray)
+            : DownloadOptions;
+        if (unfit.FirstOrDefault(parsed.IsGiven) is { } stray)
             throw new ConfigurationException($"{stray.Name} does not go with the file {from}");
         if (url is null)
         {
