@@ -15,7 +15,7 @@ static class Plugin
         var (name, yes, system) = (Invocation.Name, Invocation.Yes, ConnectionOptions.OperatorNamespace);
         var (member, leader, etcdctl) = (MemberCommands.Replaced, MemberCommands.Target, EtcdctlCommand.Arguments);
         Symbol[] waits = [name, Progress.Wait, Progress.Timeout];
-        Symbol[] connects = [name, MemberTunnel.Member];
+        Symbol[] connects = [name, Invocation.Member];
         Add("status", "Show the members and what needs attention", StatusCommand.RunAsync, [name, system]);
         Add("etcdctl", "Run etcdctl with the cluster's credentials", EtcdctlCommand.RunAsync, [.. connects, etcdctl]);
         Add("console", "Open the store's web console in a browser", ConsoleCommand.RunAsync, connects);

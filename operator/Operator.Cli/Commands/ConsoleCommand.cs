@@ -7,7 +7,7 @@ static class ConsoleCommand
 {
     public static async Task RunAsync(Invocation run)
     {
-        using var tunnel = await MemberTunnel.OpenAsync(run, await run.ClusterAsync());
+        using var tunnel = await run.OpenTunnelAsync(await run.ClusterAsync());
         await (await tunnel.ConnectAsync(SslApplicationProtocol.Http11, run.Cancellation)).DisposeAsync();
         using var proxy = new ConsoleProxy(token => tunnel.ConnectAsync(SslApplicationProtocol.Http11, token));
         Terminal.Print(proxy.Link);

@@ -19,7 +19,7 @@ static class EtcdctlCommand
     public static async Task RunAsync(Invocation run)
     {
         var cluster = await run.ClusterAsync();
-        using var tunnel = await MemberTunnel.OpenAsync(run, cluster);
+        using var tunnel = await run.OpenTunnelAsync(cluster);
         var start = await PrepareAsync(run, cluster);
         var directory = Directory.CreateTempSubdirectory("storecluster-");
         try

@@ -9,19 +9,15 @@ namespace Operator.Cli;
 /// itself: the private key stays in memory, and the member is verified by its own DNS name, not as localhost.</summary>
 sealed class MemberTunnel(Kubectl kubectl, MemberName member, ClientTls? tls) : IDisposable
 {
-    public static readonly Option<string> Member = new("--member")
-    {
-        Description = "The member to connect to, even if it is not ready. By default, the leader or a ready member",
-    };
-
     readonly SemaphoreSlim starting = new(1);
     ChildProcess? forwarder;
     IPEndPoint? local;
 
-    public static async Task<MemberTunnel> OpenAsync(Invocation run, StoreCluster cluster)
+    /// <param name="wanted">Null selects the leader, or else any ready member.</param>
+    public static async Task<MemberTunnel> OpenAsync(Kubectl kubectl, StoreCluster cluster, string? wanted)
     {
-        var (name, wanted) = (cluster.Name(), run.Parsed.GetValue(Member));
-        var chosen = (await MemberPod.ListAsync(run.Kubectl, cluster))
+        var name = cluster.Name();
+        var chosen = (await MemberPod.ListAsync(kubectl, cluster))
             .Where(pod => wanted is null ? pod.Ready : pod.Member.ToString() == wanted)
             .MaxBy(pod => pod.Member.ToString() == cluster.Status?.Leader);
         if (chosen is not var (member, memberPod))
@@ -32,7 +28,7 @@ sealed class MemberTunnel(Kubectl kubectl, MemberName member, ClientTls? tls) : 
 
         // The pod decides, because it may not run the spec's client mode yet.
         var usesTls = ClientModes.ServesTls(memberPod, TlsSide.Client);
-        return new(run.Kubectl, member, usesTls ? await ClientTls.LoadAsync(run.Kubectl, cluster, member) : null);
+        return new(kubectl, member, usesTls ? await ClientTls.LoadAsync(kubectl, cluster, member) : null);
     }
 
     public async Task<Stream> ConnectAsync(SslApplicationProtocol protocol, CancellationToken cancellation)

@@ -2,9 +2,6 @@ using System.Text.Json;
 
 namespace Operator.Cli;
 
-/// <summary>An expected failure. The message is empty if kubectl has already printed the error.</summary>
-sealed class PluginException(string message) : Exception(message);
-
 /// <summary>One run of a command: its arguments, and kubectl with the user's connection flags.</summary>
 sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
 {
@@ -13,6 +10,11 @@ sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
     public static readonly Argument<string> Name = new("NAME") { Description = "Name of the StoreCluster" };
 
     public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask for confirmation" };
+
+    public static readonly Option<string> Member = new("--member")
+    {
+        Description = "The member to connect to, even if it is not ready. By default, the leader or a ready member",
+    };
 
     public ParseResult Parsed => parsed;
 
@@ -57,6 +59,9 @@ sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
             ),
             var cluster => cluster,
         };
+
+    public Task<MemberTunnel> OpenTunnelAsync(StoreCluster cluster) =>
+        MemberTunnel.OpenAsync(Kubectl, cluster, parsed.GetValue(Member));
 
     /// <summary>Shows what will happen, and throws unless the user agrees.</summary>
     public async Task ConfirmAsync(params string[] consequences)
