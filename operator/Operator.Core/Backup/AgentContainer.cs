@@ -36,20 +36,12 @@ public static class AgentContainer
                 .. Schedule(backup),
                 .. Member(cluster),
                 "--scratch-dir=/scratch",
+                string.Create(CultureInfo.InvariantCulture, $"--scratch-limit={ScratchBytes(cluster.Spec)}"),
                 $"--listen-metrics-urls=http://0.0.0.0:{Ports.Agent}",
                 $"--listen-control-urls=https://0.0.0.0:{Ports.AgentControl}",
             ],
             // Its member by the name that certificates have, written so that all members have the same template.
-            Env =
-            [
-                FieldVariable.Of(Pod, "metadata.name"),
-                // A variable and no flag: older agents refuse flags that they do not know.
-                new V1EnvVar
-                {
-                    Name = "STORE_SCRATCH_LIMIT",
-                    Value = ScratchBytes(cluster.Spec).ToString(CultureInfo.InvariantCulture),
-                },
-            ],
+            Env = [FieldVariable.Of(Pod, "metadata.name")],
             TerminationMessagePolicy = "FallbackToLogsOnError",
             Ports = [Ports.OfContainer("backup", Ports.Agent), Ports.OfContainer("backup-control", Ports.AgentControl)],
             Resources = ContainerResources.Agent(cluster.Spec),

@@ -152,8 +152,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: e752fc2dd7eccaba
-    storecluster.io/checksum: "7950a23620e0b213"
+    storecluster.io/applied: df64988efc746100
+    storecluster.io/checksum: a482bbc294baf974
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -180,7 +180,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: d1f48260419d025b
+        storecluster.io/render: "2c5d3830bcb3beb0"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -323,6 +323,7 @@ spec:
             - "--user=store-agent"
             - "--password-file=/etc/store/backup-login/password"
             - "--scratch-dir=/scratch"
+            - "--scratch-limit=42949672960"
             - "--listen-metrics-urls=http://0.0.0.0:2385"
             - "--listen-control-urls=https://0.0.0.0:2386"
           command:
@@ -333,8 +334,6 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            - name: STORE_SCRATCH_LIMIT
-              value: "42949672960"
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -479,8 +478,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "373d69767ad556c0"
-    storecluster.io/checksum: "9a438cfae14a835a"
+    storecluster.io/applied: dfd1f1baa6daffac
+    storecluster.io/checksum: "6e8af19f61e5d9cd"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -507,7 +506,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: d1f48260419d025b
+        storecluster.io/render: "2c5d3830bcb3beb0"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -650,6 +649,7 @@ spec:
             - "--user=store-agent"
             - "--password-file=/etc/store/backup-login/password"
             - "--scratch-dir=/scratch"
+            - "--scratch-limit=42949672960"
             - "--listen-metrics-urls=http://0.0.0.0:2385"
             - "--listen-control-urls=https://0.0.0.0:2386"
           command:
@@ -660,8 +660,6 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            - name: STORE_SCRATCH_LIMIT
-              value: "42949672960"
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:

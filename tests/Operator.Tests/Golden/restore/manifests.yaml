@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "399e704c4a833e45"
-    storecluster.io/checksum: "3ee318c163aaa5b7"
+    storecluster.io/applied: "2c55d39585d14a8c"
+    storecluster.io/checksum: "543fb0af95eea5a1"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: a1fcb2c4c918b60f
+        storecluster.io/render: "1186c8ad5799f3ca"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -253,6 +253,7 @@ spec:
             - "--cert=/etc/store/tls/client/tls.crt"
             - "--key=/etc/store/tls/client/tls.key"
             - "--scratch-dir=/scratch"
+            - "--scratch-limit=17179869184"
             - "--listen-metrics-urls=http://0.0.0.0:2385"
             - "--listen-control-urls=https://0.0.0.0:2386"
           command:
@@ -263,8 +264,6 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            - name: STORE_SCRATCH_LIMIT
-              value: "17179869184"
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -444,8 +443,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "9a3f0ea85fdc4b78"
-    storecluster.io/checksum: "907cef0793bbc4f4"
+    storecluster.io/applied: bf61e54c12f6a8fd
+    storecluster.io/checksum: "6324c39bc884d591"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -472,7 +471,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: a1fcb2c4c918b60f
+        storecluster.io/render: "1186c8ad5799f3ca"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -592,6 +591,7 @@ spec:
             - "--cert=/etc/store/tls/client/tls.crt"
             - "--key=/etc/store/tls/client/tls.key"
             - "--scratch-dir=/scratch"
+            - "--scratch-limit=17179869184"
             - "--listen-metrics-urls=http://0.0.0.0:2385"
             - "--listen-control-urls=https://0.0.0.0:2386"
           command:
@@ -602,8 +602,6 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            - name: STORE_SCRATCH_LIMIT
-              value: "17179869184"
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
