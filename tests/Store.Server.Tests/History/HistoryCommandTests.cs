@@ -276,8 +276,8 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     public async Task Help_begins_with_the_command_that_was_asked_about(string command, string expected)
     {
         var help = await RunAsync(command, "--help");
-        Assert.StartsWith(expected, help, StringComparison.Ordinal);
-        Assert.Contains($"For example:\n  store {command} ", help, StringComparison.Ordinal);
+        Assert.StartsWith($"Description:\n  {expected}", help, StringComparison.Ordinal);
+        Assert.Contains($"For example:\n    store {command} ", help, StringComparison.Ordinal);
     }
 
     /// <summary>People write such JSON by hand. An object of a Kubernetes has each name once.</summary>

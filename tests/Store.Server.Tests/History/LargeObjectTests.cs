@@ -53,9 +53,9 @@ public sealed class LargeObjectTests : KubernetesObjects
             Pod(390_000),
             Json(Times("{},", 500_000) + "0", depth: 1),
             Json(Times("""{"a":{}},""", 49_000) + "0", depth: 60),
-            Json(Times("""{"a":{}},""", 49_000) + $"\"{Times("<", 500_000)}\"", depth: 1),
+            Json(Times("""{"a":{}},""", 49_000) + $"\"{Times("\x7f", 500_000)}\"", depth: 1),
             Json($"\"{Times("a\\n", 500_000)}\"", depth: 60),
-            Json($"\"{Times("<", 1_500_000)}\""),
+            Json($"\"{Times("\x7f", 1_500_000)}\""),
         ];
         foreach (var value in values)
         {
@@ -65,6 +65,13 @@ public sealed class LargeObjectTests : KubernetesObjects
             Assert.Contains(TooLarge, yaml, StringComparison.Ordinal);
             Assert.InRange(allocated, 0, YamlValue.MemoryBytes(value.Length));
         }
+    }
+
+    [Fact]
+    public void Bidirectional_overrides_are_escaped()
+    {
+        var value = ByteString.CopyFromUtf8("""{"apiVersion":"v1","kind":"A","a":"x\u202ey\nz"}""");
+        Assert.EndsWith("a: \"x\\u202Ey\\nz\"\n", YamlValue.Of(value), StringComparison.Ordinal);
     }
 
     static ByteString Repeated(ByteString field, int count) =>
