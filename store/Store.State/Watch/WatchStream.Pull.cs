@@ -16,6 +16,9 @@ public sealed partial class WatchStream
     long pullBytesMax;
     long matchBytes;
 
+    /// <summary>Previous values that this pull has read from the engine.</summary>
+    long loadedBytes;
+
     /// <summary>Memory that the events of the last <see cref="Pull"/> keep alive.</summary>
     public long PulledBytes { get; private set; }
 
@@ -48,7 +51,7 @@ public sealed partial class WatchStream
     /// waits for memory.</param>
     public bool Pull(IEventHistory history, List<WatchAnswer> answers, long bytesMax = long.MaxValue)
     {
-        (pullBytesMax, PulledBytes, PostponedBytes, matchBytes) = (bytesMax, 0, 0, 0);
+        (pullBytesMax, PulledBytes, PostponedBytes, matchBytes, loadedBytes) = (bytesMax, 0, 0, 0, 0);
         answers.AddRange(notices);
         notices.Clear();
         if (next <= position)
@@ -122,7 +125,7 @@ public sealed partial class WatchStream
         foreach (var change in changes)
         {
             for (var i = 0; i < change.Events.Count && !IsOverloaded; i++)
-                bytes += Collect(change.Events[i], forCatchingUp);
+                bytes += Collect(change.Events[i], history, forCatchingUp);
             looks += change.Events.Count;
             if (bytes < limits.PieceBytesMax && looks < limits.PieceChangesMax && matchBytes < limits.MatchBytesMax / 8)
                 continue;
@@ -134,7 +137,7 @@ public sealed partial class WatchStream
             return Postpone(from, bytes);
         PulledBytes += bytes;
         foreach (var group in touched)
-            Emit(group, history, forCatchingUp, answers);
+            Emit(group, forCatchingUp, answers);
         touched.Clear();
         return last;
     }
@@ -149,12 +152,13 @@ public sealed partial class WatchStream
         return new(from.Value - 1);
     }
 
-    /// <summary>Gives the change to the groups that look at its key; the bytes that this will keep in memory.</summary>
-    int Collect(StoredEvent stored, bool forCatchingUp)
+    /// <summary>Adds the change to the groups that watch its key.</summary>
+    /// <returns>The bytes that the change adds to the piece.</returns>
+    long Collect(StoredEvent stored, IEventHistory history, bool forCatchingUp)
     {
         matched.Clear();
         groups.Match(stored.Key.Span, matched);
-        var wanted = false;
+        WatchEvent? change = null;
         foreach (var group in matched)
         {
             if (!group.Has(forCatchingUp))
@@ -164,18 +168,31 @@ public sealed partial class WatchStream
                 group.Found = [];
                 touched.Add(group);
             }
-            group.Found.Add(new(stored, null));
+            change ??= WithPrevious(stored, history, forCatchingUp);
+            group.Found.Add(change.Value);
             matchBytes += MatchBytes;
-            wanted = true;
         }
-        return wanted ? stored.KeyValue.Length + (stored.Previous?.Length ?? 0) : 0;
+        return change is { } added ? stored.KeyValue.Length + (stored.Previous?.Length ?? added.PreviousBytes) : 0;
     }
 
-    void Emit(WatcherGroup group, IEventHistory history, bool forCatchingUp, List<WatchAnswer> answers)
+    /// <summary>A watcher that catches up gets no previous value of a compacted revision, even if it is still in
+    /// memory.</summary>
+    WatchEvent WithPrevious(StoredEvent stored, IEventHistory history, bool forCatchingUp)
+    {
+        if (stored.IsCreate || forCatchingUp && stored.Id.Main <= history.Compacted)
+            return new(stored, null);
+        if (stored.Previous is not null || !matched.Exists(static group => group.Watchers.Exists(w => w.PrevKv)))
+            return new(stored, stored.Previous);
+        var change = new WatchEvent(stored, history.Previous(stored));
+        // One revision may delete every key, so its previous values can be as large as the store.
+        loadedBytes += change.PreviousBytes;
+        return loadedBytes > Math.Min(PreviousBytesMax, pullBytesMax / 2) ? change.WithoutPrevious(history) : change;
+    }
+
+    void Emit(WatcherGroup group, bool forCatchingUp, List<WatchAnswer> answers)
     {
         var found = group.Found!;
         group.Found = null;
-        AttachPrevious(group, found, history, forCatchingUp ? history.Compacted : Revision.None);
         foreach (var watcher in group.Watchers)
         {
             if (watcher.CatchingUp != forCatchingUp)
@@ -198,25 +215,6 @@ public sealed partial class WatchStream
                     MayFragment = watcher.Fragment,
                 }
             );
-        }
-    }
-
-    /// <summary>What the events replaced; not of events up to <paramref name="compacted"/>, whether memory still has it
-    /// or not.</summary>
-    static void AttachPrevious(WatcherGroup group, List<WatchEvent> found, IEventHistory history, Revision compacted)
-    {
-        if (!group.Watchers.Exists(static watcher => watcher.PrevKv))
-            return;
-        var bytes = 0L;
-        for (var i = 0; i < found.Count; i++)
-        {
-            var stored = found[i].Stored;
-            if (stored.IsCreate || stored.Id.Main <= compacted)
-                continue;
-            found[i] = new(stored, stored.Previous ?? history.Previous(stored));
-            // One revision may have deleted everything: its previous values are all that the store held.
-            if (stored.Previous is null && (bytes += found[i].PreviousBytes) > PreviousBytesMax)
-                found[i] = found[i].WithoutPrevious(history);
         }
     }
 

@@ -186,6 +186,24 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
+    public void A_small_event_with_a_large_previous_value_waits_for_memory()
+    {
+        Write(("a", new string('x', 500_000)));
+        var stream = new WatchStream(hub, WatchLimits.Default, () => { });
+        stream.Create(WatchClient.Key("a") with { PrevKv = true });
+        Write(("a", null));
+        stream.Take();
+
+        List<WatchAnswer> answers = [];
+        Assert.True(stream.Pull(history, answers, bytesMax: 100_000));
+        Assert.Equal("0 created@2", WatchClient.Words(answers));
+        Assert.InRange(stream.PostponedBytes, 500_000, 501_000);
+
+        Assert.False(stream.Pull(history, answers));
+        Assert.InRange(answers[^1].Events![0].ReadPrevious().Length, 500_000, stream.PulledBytes);
+    }
+
+    [Fact]
     public void A_progress_request_is_answered_behind_the_events_before_it()
     {
         client.RequestProgress();
