@@ -18,7 +18,7 @@ sealed class WallClocks(World world)
 
     readonly Random random = new(world.Options.Seed);
     readonly Dictionary<NodeId, long> errors = [];
-    readonly Dictionary<(ulong BootId, long MonotonicMs), (long TrueMs, bool IsRight)> readings = [];
+    readonly Dictionary<ClockReading, (long TrueMs, bool IsRight)> readings = [];
     readonly SortedDictionary<long, (long TrueMs, bool IsRight)> pairs = [];
     bool stopped;
 
@@ -36,8 +36,9 @@ sealed class WallClocks(World world)
         var error = errors.GetValueOrDefault(member);
         var wall = NowMs + error + (long)(member.Value % 3) * 100;
         var monotonic = world.Options.Bug == Bug.ElapsedByWallClock ? wall : NowMs - Start + (long)member.Value * Hour;
-        readings[(member.Value, monotonic)] = (NowMs, error == 0);
-        return new(wall, monotonic, member.Value);
+        var reading = new ClockReading(wall, monotonic, member.Value);
+        readings[reading] = (NowMs, error == 0);
+        return reading;
     }
 
     public void Stop()
@@ -49,7 +50,7 @@ sealed class WallClocks(World world)
     public void Check(SimMember member)
     {
         foreach (var (revision, clock) in world.Committed.Times)
-            pairs.TryAdd(revision, readings[(clock.BootId, clock.MonotonicMs)]);
+            pairs.TryAdd(revision, readings[clock]);
         var view = member.Replica.State.View;
         var kept = pairs.Where(pair => pair.Key >= view.Compacted.Value).ToList();
         // A clock that was behind from the first kept time on cannot be told from an outage.

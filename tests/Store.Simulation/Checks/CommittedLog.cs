@@ -1,5 +1,6 @@
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.State;
 
 namespace Store.Simulation;
 
@@ -17,7 +18,7 @@ sealed class CommittedLog
     public ModelStore Model { get; } = new();
 
     /// <summary>The clock readings in the log, with the revision that each dates.</summary>
-    public List<(long Revision, ClockReference Clock)> Times { get; } = [];
+    public List<(long Revision, ClockReading Clock)> Times { get; } = [];
 
     public LogIndex Last => new((ulong)entries.Count);
 
@@ -68,6 +69,6 @@ sealed class CommittedLog
         }
         Model.Apply(entry.Index, command);
         if (command.Clock is { } clock)
-            Times.Add((Model.Revision.Value, clock));
+            Times.Add((Model.Revision.Value, new(command.TimeMs, clock.MonotonicMs, clock.BootId)));
     }
 }
