@@ -13,13 +13,12 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
     /// <summary>More than the operator writes; a tenant may write thousands.</summary>
     const int ConditionsMost = 50;
 
-    /// <returns>Null, or what the API server has against it.</returns>
-    public async Task<string?> WriteAsync<T>(ObjectKey key, Reason reason, string why, CancellationToken cancellation)
+    public async Task<ApiError?> WriteAsync<T>(ObjectKey key, Reason reason, string why, CancellationToken cancellation)
         where T : class
     {
         var there = await api.GetTextAsync<T>(key, cancellation);
         if (there.Error is { } error)
-            return error.NotFound ? null : error.ToString();
+            return error.NotFound ? null : error;
         using var document = there.Value!;
         var message = why.Length <= MessageMost ? why : why[..MessageMost];
         var before = ConditionsOf(document.RootElement);
@@ -52,7 +51,7 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
             new JsonObject { ["status"] = status }.ToJsonString(),
             cancellation
         );
-        return refused is null or { NotFound: true } ? null : refused.ToString();
+        return refused is { NotFound: false } ? refused : null;
     }
 
     /// <summary>The condition that kubectl shows of a kind, and the one that all of them have.</summary>

@@ -3,8 +3,7 @@ using k8s.Models;
 
 namespace Operator.Controller;
 
-/// <summary>What to do with one object, in KubeOps' shape: a controller written against this knows nothing of queues
-/// and watches.</summary>
+/// <summary>Reconciles objects of one kind, without knowledge of queues and watches.</summary>
 interface IReconciler<T>
     where T : IKubernetesObject<V1ObjectMeta>
 {
@@ -15,7 +14,7 @@ interface IReconciler<T>
 }
 
 /// <summary>How a pass ended, and when the next one is due.</summary>
-readonly record struct Result(TimeSpan? Again, string? Error)
+readonly record struct Result(TimeSpan? Again, ReconcileError? Error)
 {
     /// <summary>The controller has logged the error, in words of its own.</summary>
     public bool Logged { get; init; }
@@ -23,8 +22,11 @@ readonly record struct Result(TimeSpan? Again, string? Error)
     /// <summary>Nothing until something changes.</summary>
     public static readonly Result Done = new(null, null);
 
+    /// <summary>The delay is not zero, so that other objects are reconciled in between.</summary>
+    public static readonly Result Soon = After(TimeSpan.FromMilliseconds(20));
+
     public static Result After(TimeSpan delay) => new(delay, null);
 
     /// <summary>Comes again with back-off, and with <see cref="Again"/> no later than that.</summary>
-    public static Result Fail(string error) => new(null, error);
+    public static Result Fail(ReconcileError error) => new(null, error);
 }

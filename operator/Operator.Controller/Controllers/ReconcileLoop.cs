@@ -9,7 +9,7 @@ namespace Operator.Controller;
 /// <summary>Workers that take keys off the queue and have the controller reconcile them.</summary>
 /// <param name="notice">Writes into the status of an entity what no controller can; nobody does when it is
 /// null.</param>
-sealed class ReconcileLoop<T>(
+sealed partial class ReconcileLoop<T>(
     WorkQueue queue,
     ObjectCache<T> store,
     TimeProvider time,
@@ -26,7 +26,7 @@ sealed class ReconcileLoop<T>(
     /// <summary>An API server that restarts is not told in the status of each object. What lasts longer is.</summary>
     static readonly TimeSpan Lasts = TimeSpan.FromSeconds(30);
 
-    readonly ConcurrentDictionary<ObjectKey, string> refusals = new();
+    readonly ConcurrentDictionary<ObjectKey, ReconcileError> refusals = new();
 
     /// <summary>When the first pass ended of those that have failed in a row, as a timestamp. How long it hung does not
     /// count.</summary>
@@ -126,7 +126,7 @@ sealed class ReconcileLoop<T>(
         catch (Exception failure)
         {
             // One object's bad luck must not take the others' worker with it.
-            Log.PassFailed(log, failure, key);
+            LogPassFailed(failure, key);
             if (failure is OperationCanceledException)
                 OperatorMetrics.BrokenOff();
             var unexpected = failure is not (HttpRequestException or IOException or OperationCanceledException);
@@ -162,12 +162,12 @@ sealed class ReconcileLoop<T>(
         {
             if (notice is null || await notice.WriteAsync<T>(key, reason, why, cancellation) is not { } refused)
                 return;
-            Log.Refused(log, typeof(T).Name, key, refused);
+            LogRefused(typeof(T).Name, key, refused.Message);
         }
         catch (Exception failure)
             when (failure is HttpRequestException or IOException or JsonException or OperationCanceledException)
         {
-            Log.Refused(log, typeof(T).Name, key, failure.Message);
+            LogRefused(typeof(T).Name, key, failure.Message);
         }
 
         queue.AddRateLimited(key);
@@ -180,7 +180,7 @@ sealed class ReconcileLoop<T>(
         if (result is not { Error: { } error, Logged: false })
             refusals.TryRemove(key, out _);
         else if (refusals.GetValueOrDefault(key) != error)
-            Log.Refused(log, typeof(T).Name, key, refusals[key] = error);
+            LogRefused(typeof(T).Name, key, (refusals[key] = error).Message);
     }
 
     void Schedule(ObjectKey key, Result result)
@@ -197,4 +197,10 @@ sealed class ReconcileLoop<T>(
         if (result.Again is { } delay)
             queue.AddAfter(key, delay);
     }
+
+    [LoggerMessage(LogLevel.Error, "{Cluster}: the pass failed unexpectedly")]
+    partial void LogPassFailed(Exception failure, ObjectKey cluster);
+
+    [LoggerMessage(LogLevel.Warning, "{Kind} {Entity}: {Error}; it is tried again")]
+    partial void LogRefused(string kind, ObjectKey entity, string error);
 }

@@ -6,10 +6,8 @@ namespace Operator.Controller;
 
 /// <summary>Writes a status when it says something new, compared-and-swapped on the version that it was judged
 /// from.</summary>
-sealed class StatusWriter(
-    KubeApi api,
-    ObjectCache<StoreCluster> clusters,
-    Fence fence,
+sealed partial class StatusWriter(
+    StatusClient statuses,
     EventRecorder events,
     ILogger log
 )
@@ -24,7 +22,7 @@ sealed class StatusWriter(
         if (KubernetesJson.Serialize(status) == KubernetesJson.Serialize(cluster.Status ?? new StoreClusterStatus()))
             return null;
         if (
-            await EntityStatus.WriteAsync(api, clusters, fence, cluster with { Status = status }, cancellation) is
+            await statuses.WriteAsync(cluster with { Status = status }, cancellation) is
             { } unwritten
         )
             return unwritten;
@@ -37,7 +35,7 @@ sealed class StatusWriter(
     {
         if (Changed(cluster, status, ConditionTypes.Ready) is { } ready)
         {
-            Log.ReadyChanged(log, ObjectCache<StoreCluster>.KeyOf(cluster), ready.Status, ready.Reason, ready.Message);
+            LogReadyChanged(ObjectKey.Of(cluster), ready.Status, ready.Reason, ready.Message);
             // A pod's fault often passes on retry, so it is a warning only once it stalls the cluster.
             var reason = Reasons.Of(ready);
             if (reason.Class != ReasonClass.NeedsAction || status.Members?.Any(one => one.Reason == reason) != true)
@@ -83,4 +81,10 @@ sealed class StatusWriter(
     }
 
     static V1Condition? Before(StoreCluster cluster, string type) => Conditions.Find(cluster.Status?.Conditions, type);
+
+    [LoggerMessage(LogLevel.Information, "{Cluster}: Ready={Status} {Reason}: {Message}")]
+    partial void LogReadyChanged(ObjectKey cluster,
+        string status,
+        string reason,
+        string message);
 }

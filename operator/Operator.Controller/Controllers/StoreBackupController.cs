@@ -5,18 +5,18 @@ namespace Operator.Controller;
 
 /// <summary>One pass over a StoreBackup: look, decide, write status, ask.</summary>
 sealed class StoreBackupController(
-    KubeApi api,
+    StatusClient statuses,
     Caches caches,
     AgentClient agents,
     FullBackupRequester backups,
-    Fence fence,
+    
     TimeProvider time
 ) : IReconciler<StoreBackup>
 {
     static readonly TimeSpan Running = TimeSpan.FromSeconds(2);
     static readonly TimeSpan Pending = TimeSpan.FromSeconds(10);
 
-    readonly ConcurrentDictionary<ObjectKey, string> refusals = new();
+    readonly ConcurrentDictionary<ObjectKey, ReconcileError> refusals = new();
 
     public async Task<Result> ReconcileAsync(StoreBackup entity, CancellationToken cancellation)
     {
@@ -27,39 +27,27 @@ sealed class StoreBackupController(
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
             return Result.After(VeleroRestoreGuard.LooksAgain);
         var (own, key) = (
-            ObjectCache<StoreBackup>.KeyOf(entity),
+            ObjectKey.Of(entity),
             new ObjectKey(entity.Metadata.NamespaceProperty, entity.Status?.Cluster ?? entity.Spec.Cluster)
         );
         var cluster = caches.Clusters.Get(key);
         var pods = caches.MembersPods(key);
         var reports = await agents.AllAsync(key, pods, cancellation);
         var now = time.GetUtcNow().UtcDateTime;
-        var run = BackupRun.Decide(entity, cluster, reports, now, refusals.GetValueOrDefault(own));
+        var run = BackupRun.Decide(entity, cluster, reports, now, refusals.GetValueOrDefault(own)?.Message);
         run = run with { Status = JobConditions.Report(entity, run.Status, now) };
-        if (run.Status != entity.Status)
-        {
-            if (
-                await EntityStatus.WriteAsync(
-                    api,
-                    caches.Backups,
-                    fence,
-                    entity with
-                    {
-                        Status = run.Status,
-                    },
-                    cancellation
-                ) is
+        if (run.Status != entity.Status &&
+                await statuses.WriteAsync(entity with { Status = run.Status }, cancellation) is
                 { } unwritten
             )
                 return unwritten;
-        }
 
         if (run.Status.Ended)
             return Result.Done;
         if (
             run.Ask is { } member
             && cluster is not null
-            && await backups.AskAsync(cluster, member, run.Status, pods, cancellation) is { } refused
+            && await backups.RequestAsync(cluster, member, run.Status, pods, cancellation) is { } refused
         )
             return Result.Fail(refusals[own] = refused) with { Again = Pending };
         refusals.TryRemove(own, out _);

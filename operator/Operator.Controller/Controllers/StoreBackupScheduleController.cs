@@ -13,17 +13,17 @@ sealed class StoreBackupScheduleController(
     TimeProvider time
 ) : IReconciler<StoreBackupSchedule>
 {
-    static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);
+    readonly StatusClient statuses = new(api, caches, fence);
 
     /// <summary>What could not be deleted, by schedule.</summary>
-    readonly ConcurrentDictionary<ObjectKey, string> undeleted = new();
+    readonly ConcurrentDictionary<ObjectKey, ReconcileError> undeleted = new();
 
     public async Task<Result> ReconcileAsync(StoreBackupSchedule entity, CancellationToken cancellation)
     {
         if (entity.Metadata.DeletionTimestamp is not null)
             return Result.Done;
         var (key, mine, now) = (
-            ObjectCache<StoreBackupSchedule>.KeyOf(entity),
+            ObjectKey.Of(entity),
             caches.Backups.All.Where(backup => Owns(entity, backup)).ToList(),
             Now()
         );
@@ -33,31 +33,22 @@ sealed class StoreBackupScheduleController(
             CronTimes.ZoneOf(entity.Spec.TimeZone),
             mine,
             now,
-            undeleted.GetValueOrDefault(key)
+            undeleted.GetValueOrDefault(key)?.Message
         );
         var refused = run.Create is { } wanted ? await CreateAsync(entity, wanted, cancellation) : null;
-        var status = refused is null ? run.Status : ScheduleRun.Refused(entity, run.Create!, refused, now);
+        var status = refused is null ? run.Status : ScheduleRun.Refused(entity, run.Create!, refused.Message, now);
         if (
             KubernetesJson.Serialize(status)
             != KubernetesJson.Serialize(entity.Status ?? new StoreBackupScheduleStatus())
         )
         {
             if (
-                await EntityStatus.WriteAsync(
-                    api,
-                    caches.Schedules,
-                    fence,
-                    entity with
-                    {
-                        Status = status,
-                    },
-                    cancellation
-                ) is
+                await statuses.WriteAsync(entity with { Status = status }, cancellation) is
                 { } unwritten
             )
                 return unwritten;
             foreach (var news in ScheduleEvent.Of(entity, status, mine))
-                Tell(entity, news);
+                events.Record(entity, news.Reason, news.Note);
         }
 
         if (refused is not null)
@@ -65,44 +56,39 @@ sealed class StoreBackupScheduleController(
         if (run.Delete is { } old && await DeleteAsync(old, cancellation) is { } unable)
             return Result.Fail(undeleted[key] = unable) with { Again = status.NextScheduleTime - now };
         undeleted.TryRemove(key, out _);
-        return run.Again is { } again ? Result.After(again > Soon ? again : Soon) : Result.Done;
+        return run.Again is { } again ? (again > Result.Soon.Again ? Result.After(again) : Result.Soon) : Result.Done;
     }
 
     public void Forget(ObjectKey key) => undeleted.TryRemove(key, out _);
 
     /// <summary>One that exists is what was wanted: its name has the time in it. But somebody else may have made it,
     /// weeks ago.</summary>
-    async Task<string?> CreateAsync(StoreBackupSchedule schedule, StoreBackup wanted, CancellationToken cancellation)
+    async Task<ReconcileError?> CreateAsync(StoreBackupSchedule schedule, StoreBackup wanted, CancellationToken cancellation)
     {
         fence.Require();
         var answer = await api.CreateAsync(wanted, cancellation);
         if (answer.Error is { Conflict: true })
-            answer = await api.GetAsync<StoreBackup>(ObjectCache<StoreBackup>.KeyOf(wanted), cancellation);
+            answer = await api.GetAsync<StoreBackup>(ObjectKey.Of(wanted), cancellation);
         if (answer.Value is not { } there)
-            return answer.Error!.ToString();
+            return answer.Error;
         if (!Owns(schedule, there))
-            return "it exists, and this schedule did not make it; delete it";
+            return new ForeignBackupError();
         caches.Backups.Upsert(there);
         return null;
     }
 
-    async Task<string?> DeleteAsync(StoreBackup old, CancellationToken cancellation)
+    async Task<ReconcileError?> DeleteAsync(StoreBackup old, CancellationToken cancellation)
     {
         fence.Require();
         var error = await api.DeleteAsync<StoreBackup>(
-            ObjectCache<StoreBackup>.KeyOf(old),
+            ObjectKey.Of(old),
             old.Metadata.Uid,
             cancellation
         );
         if (error is { IsOutdated: false })
-            return $"StoreBackup {old.Metadata.Name} could not be deleted: {error}";
+            return new WrappedError($"StoreBackup {old.Metadata.Name} could not be deleted", error);
         caches.Backups.Remove(old);
         return null;
-    }
-
-    void Tell(StoreBackupSchedule schedule, ScheduleEvent news)
-    {
-        events.Record(schedule, news.Reason, news.Note);
     }
 
     static bool Owns(StoreBackupSchedule schedule, StoreBackup backup) =>

@@ -7,7 +7,7 @@ namespace Operator.Controller;
 
 /// <summary>One pass: observe, diagnose, plan, report, execute. At most one thing is changed; the next pass looks
 /// again.</summary>
-sealed class StoreClusterController(
+sealed partial class StoreClusterController(
     Observer observer,
     Executor executor,
     StatusWriter statuses,
@@ -20,9 +20,6 @@ sealed class StoreClusterController(
     ILogger log
 ) : IReconciler<StoreCluster>
 {
-    /// <summary>After a step. It is not zero, so that other clusters have their turn in between.</summary>
-    static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);
-
     /// <summary>While something is awaited. Watches tell of pods, but nothing tells of members.</summary>
     static readonly TimeSpan Waiting = TimeSpan.FromSeconds(1);
 
@@ -43,7 +40,7 @@ sealed class StoreClusterController(
 
     public async Task<Result> ReconcileAsync(StoreCluster entity, CancellationToken cancellation)
     {
-        var key = ObjectCache<StoreCluster>.KeyOf(entity);
+        var key = ObjectKey.Of(entity);
         var observed = await observer.ObserveAsync(entity, cancellation);
         var view = observed with
         {
@@ -59,7 +56,7 @@ sealed class StoreClusterController(
             ? new Step.LatchToken(mint.Recovered ?? NewToken(), mint)
             : plan.Step;
         if (step is not null)
-            Log.Stepping(log, key, plan.Rule, Words(step));
+            LogStepping(key, plan.Rule, Words(step));
 
         // Status is written first, so that people read what was seen even if the step fails.
         var status = StatusReport.Build(diagnosis, plan, Lasting(key, view.ObservedAt));
@@ -75,7 +72,7 @@ sealed class StoreClusterController(
             Measure(entity.Status?.Operation, status.Operation, view.ObservedAt);
             CertificateEvents.Tell(events, entity, step);
             errors.TryRemove(key, out _);
-            return Result.After(Soon);
+            return Result.Soon;
         }
 
         var isNext = turns.Saw(
@@ -84,11 +81,11 @@ sealed class StoreClusterController(
             isDone: step is null && diagnosis.Members.All(member => member is { Outdated: false, Ready: true })
         );
         if (isNext && step is null)
-            return Result.After(Soon);
+            return Result.Soon;
         if (step is not null)
             return await ExecuteAsync(entity, view, plan.Rule, step, cancellation);
         return plan.Again is { } again && await TryAgainAsync(key, view, again, cancellation)
-            ? Result.After(Soon)
+            ? Result.Soon
             : Rest(key, diagnosis, plan);
     }
 
@@ -112,7 +109,7 @@ sealed class StoreClusterController(
         CancellationToken cancellation
     )
     {
-        var key = ObjectCache<StoreCluster>.KeyOf(entity);
+        var key = ObjectKey.Of(entity);
         var error = await executor.ExecuteAsync(view, step, cancellation);
         OperatorMetrics.Stepped(step.GetType().Name, error is null);
         if (error is null)
@@ -127,7 +124,7 @@ sealed class StoreClusterController(
             {
                 var undone = $"{Words(step)} changes nothing: something undoes it, such as an admission webhook";
                 refused.Add(key, step, Reason.ChangeReverted, undone, view.ObservedAt);
-                return Result.After(Soon);
+                return Result.Soon;
             }
 
             if (!again && step is Step.DeletePod deleted)
@@ -140,17 +137,17 @@ sealed class StoreClusterController(
         // voter. That is no error: ask again each second.
         var passes = step is Step.MemberChange;
         if (!passes)
-            refused.Add(key, step, Reason.ObjectRejected, error, view.ObservedAt);
+            refused.Add(key, step, Reason.ObjectRejected, error.Message, view.ObservedAt);
         if (!passes && !Planner.IsNeeded(rule, view))
         {
-            Log.StepFailed(log, key, rule, error);
+            LogStepFailed(key, rule, error);
             events.Record(entity, Reason.ObjectRejected, told);
-            return Result.After(Soon);
+            return Result.Soon;
         }
 
         if (errors.GetValueOrDefault(key).Words != told)
         {
-            Log.StepFailed(log, key, rule, error);
+            LogStepFailed(key, rule, error);
             errors[key] = (told, view.ObservedAt);
         }
 
@@ -173,7 +170,7 @@ sealed class StoreClusterController(
             return true;
         }
 
-        refused.Add(key, step, before.Reason, error ?? before.Why, view.ObservedAt);
+        refused.Add(key, step, before.Reason, error?.Message ?? before.Why, view.ObservedAt);
         return false;
     }
 
@@ -204,7 +201,7 @@ sealed class StoreClusterController(
         done.TryRemove(key, out _);
         var cleared = errors.TryRemove(key, out _);
         if (cleared)
-            return Result.After(Soon);
+            return Result.Soon;
         var waits =
             plan.Blocked.Any(blocked => blocked.Reason.IsTransient)
             || diagnosis.View.RefusedSteps.Values.Any(step => diagnosis.View.ObservedAt - step.Since < Lasts)
@@ -233,4 +230,10 @@ sealed class StoreClusterController(
         };
 
     static string NewToken() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
+
+    [LoggerMessage(LogLevel.Information, "{Cluster}: {Rule}: {Step}")]
+    partial void LogStepping(ObjectKey cluster, RuleId rule, string step);
+
+    [LoggerMessage(LogLevel.Warning, "{Cluster}: {Rule} failed: {Error}")]
+    partial void LogStepFailed(ObjectKey cluster, RuleId rule, ReconcileError error);
 }

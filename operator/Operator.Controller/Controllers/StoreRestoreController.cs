@@ -7,11 +7,11 @@ namespace Operator.Controller;
 /// StoreCluster, its own pass does.</summary>
 /// <param name="wake">Has the StoreCluster looked at.</param>
 sealed class StoreRestoreController(
-    KubeApi api,
+    StatusClient statuses,
     Caches caches,
     AgentClient agents,
     FullBackupRequester backups,
-    Fence fence,
+    
     Action<ObjectKey> wake,
     EventRecorder events,
     TimeProvider time
@@ -20,7 +20,7 @@ sealed class StoreRestoreController(
     static readonly TimeSpan UnderWay = TimeSpan.FromSeconds(1);
     static readonly TimeSpan Waiting = TimeSpan.FromSeconds(10);
 
-    readonly ConcurrentDictionary<ObjectKey, string> refusals = new();
+    readonly ConcurrentDictionary<ObjectKey, ReconcileError> refusals = new();
 
     public async Task<Result> ReconcileAsync(StoreRestore entity, CancellationToken cancellation)
     {
@@ -31,7 +31,7 @@ sealed class StoreRestoreController(
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
             return Result.After(VeleroRestoreGuard.LooksAgain);
         var (own, key) = (
-            ObjectCache<StoreRestore>.KeyOf(entity),
+            ObjectKey.Of(entity),
             new ObjectKey(entity.Metadata.NamespaceProperty, entity.Spec.Cluster)
         );
         var pods = caches.MembersPods(key);
@@ -42,7 +42,7 @@ sealed class StoreRestoreController(
             await agents.AllAsync(key, pods, cancellation)
         )
         {
-            Refused = refusals.GetValueOrDefault(own),
+            Refused = refusals.GetValueOrDefault(own)?.Message,
         };
         var now = time.GetUtcNow().UtcDateTime;
         var run = RestoreRun.Decide(entity, around, now);
@@ -50,16 +50,7 @@ sealed class StoreRestoreController(
         if (run.Status != entity.Status)
         {
             if (
-                await EntityStatus.WriteAsync(
-                    api,
-                    caches.Restores,
-                    fence,
-                    entity with
-                    {
-                        Status = run.Status,
-                    },
-                    cancellation
-                ) is
+                await statuses.WriteAsync(entity with { Status = run.Status }, cancellation) is
                 { } unwritten
             )
                 return unwritten;
@@ -74,7 +65,7 @@ sealed class StoreRestoreController(
         if (
             run.Ask is { } member
             && around.Cluster is { } cluster
-            && await backups.AskAsync(cluster, member, run.Status.SafetyBackup!, pods, cancellation) is { } refused
+            && await backups.RequestAsync(cluster, member, run.Status.SafetyBackup!, pods, cancellation) is { } refused
         )
             return Result.Fail(refusals[own] = refused) with { Again = Waiting };
         refusals.TryRemove(own, out _);

@@ -3,102 +3,62 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Writes the Secrets of certificates, and cert-manager's Certificates. Neither is in a cache: what the pass
-/// has read is as good.</summary>
-sealed class CertificateExecutor(KubeApi api, Caches caches)
+/// <summary>Writes the Secrets of certificates, and deletes cert-manager's Certificates.</summary>
+sealed class CertificateExecutor(ObjectWriter writer)
 {
-    readonly ObjectWriter writer = new(api);
+    readonly ClusterView view = writer.View;
 
-    /// <returns>Null, or what went wrong.</returns>
-    public async Task<string?> ExecuteAsync(
-        ClusterView view,
-        Step.CertificateChange step,
-        CancellationToken cancellation
-    ) =>
+    public Task<ReconcileError?> ExecuteAsync(Step.CertificateChange step) =>
         step switch
         {
-            Step.CreateCA { Version: null } mint => await CreateAsync(
-                view,
-                CertificateSecretBuilder.Authority(view, mint),
-                cancellation
-            ),
-            Step.CreateCA mint => await ApplyAsync(view, CertificateSecretBuilder.Authority(view, mint), cancellation),
-            Step.IssueCertificate issue => await ApplyAsync(
-                view,
-                CertificateSecretBuilder.Leaf(view, issue),
-                cancellation
-            ),
-            Step.RefreshPod refresh => await writer.PatchAsync(
-                ObjectWriter.Key(view, refresh.Pod),
-                Fields.Annotation(refresh.Uid, Annotations.Certificates, refresh.Contents),
-                caches.Pods,
-                cancellation
-            ),
-            Step.OwnSecret own => await writer.OwnAsync<V1Secret>(
-                view,
-                (own.Secret, own.Uid, own.Owned),
-                cache: null,
-                cancellation
-            ),
-            Step.DeleteSecret delete => await writer.DeleteAsync<V1Secret>(
-                ObjectWriter.Key(view, delete.Secret),
-                delete.Uid,
-                cancellation
-            ),
-            Step.DeleteManagedCertificate delete => await writer.DeleteAsync<ManagedCertificate>(
-                ObjectWriter.Key(view, delete.Certificate),
-                delete.Uid,
-                cancellation
-            ),
-            _ => throw new InvalidOperationException($"{step.GetType().Name} is no step about certificates"),
+            Step.CreateCA { Version: null } ca => CreateCAAsync(CertificateSecretBuilder.Authority(view, ca)),
+            Step.CreateCA ca => ApplyAsync(CertificateSecretBuilder.Authority(view, ca)),
+            Step.IssueCertificate issue => ApplyAsync(CertificateSecretBuilder.Leaf(view, issue)),
+            Step.RefreshPod refresh => writer.PatchAsync<V1Pod>(refresh.Pod, Fields.Annotation(refresh.Uid, Annotations.Certificates, refresh.Contents)),
+            Step.OwnSecret own => writer.SetOwnedAsync<V1Secret>(own.Secret, own.Uid, own.Owned),
+            Step.DeleteSecret delete => writer.DeleteAsync<V1Secret>(delete.Secret, delete.Uid),
+            Step.DeleteManagedCertificate delete => writer.DeleteAsync<ManagedCertificate>(delete.Certificate, delete.Uid),
+            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 
-    /// <summary>Of an authority that seems to be missing. One that is there all the same has lost the labels by which
-    /// it is found, and gets them back: members trust its key, and no other rule acts while it is missing.</summary>
-    async Task<string?> CreateAsync(ClusterView view, V1Secret rendered, CancellationToken cancellation)
+    public async Task<ReconcileError?> ApplyAsync(V1Secret rendered)
     {
-        var created = await api.CreateAsync(rendered, cancellation);
-        if (created.Error is not { Conflict: true })
-            return ObjectWriter.Words(created.Error);
-        var key = ObjectWriter.Key(view, rendered.Metadata.Name);
-        return
-            (await api.GetAsync<V1Secret>(key, cancellation)).Value is { } there
-            && ObjectWriter.IsOurs(view, there, rendered)
-            ? await writer.PatchAsync<V1Secret>(key, Fields.Labels(there, rendered), cache: null, cancellation)
-            : await writer.TakenAsync(view, rendered, cancellation);
+        if (rendered.ResourceVersion() is not null)
+            return await ReplaceDataAsync(rendered);
+        if (view.Secret(rendered.Name()) is null && (await FindOwnAsync(rendered)).Error is { } error)
+            return error;
+        return ObjectWriter.IgnoreOutdated((await writer.ApplyAsync(rendered)).Error);
     }
 
-    /// <returns>Null, or what went wrong.</returns>
-    public async Task<string?> ApplyAsync(ClusterView view, V1Secret rendered, CancellationToken cancellation)
+    /// <summary>If the CA exists after all, it has lost the labels by which it is found. They are restored, because
+    /// the members trust its key.</summary>
+    async Task<ReconcileError?> CreateCAAsync(V1Secret rendered)
     {
-        if (rendered.Metadata.ResourceVersion is not null)
-            return await ReplaceDataAsync(view, rendered, cancellation);
-        if (
-            view.Secret(rendered.Metadata.Name) is null
-            && await writer.TakenAsync(view, rendered, cancellation) is { } taken
-        )
-            return taken;
-        return ObjectWriter.Words((await api.ApplyAsync(rendered, cancellation)).Error);
+        var rejected = await writer.CreateAsync(rendered);
+        if (rejected is not { Conflict: true })
+            return ObjectWriter.IgnoreOutdated(rejected);
+        var (own, error) = await FindOwnAsync(rendered);
+        return own is null ? error : await writer.PatchAsync<V1Secret>(own.Name(), Fields.Labels(own, rendered));
     }
 
-    /// <summary>Of a Secret at a version: a conflict is somebody else's write, to be looked at. It was created, not
-    /// applied, so that two could not both make it; an entry that is applied no more would stay, for it is its
-    /// creator's as well. A merge patch takes it away.</summary>
-    Task<string?> ReplaceDataAsync(ClusterView view, V1Secret rendered, CancellationToken cancellation)
+    /// <summary>A Secret that was not observed may belong to another owner. A forced apply would take it over.</summary>
+    async Task<(V1Secret? Own, ReconcileError? Error)> FindOwnAsync(V1Secret rendered)
     {
-        var there = view.Secrets.FirstOrDefault(secret => secret.Metadata.Name == rendered.Metadata.Name);
-        var data = new Fields((there?.Data?.Keys ?? []).Select(entry => KeyValuePair.Create(entry, (object?)null)));
+        var (live, error) = await writer.GetAsync<V1Secret>(rendered.Name());
+        if (live is not null && !writer.IsOurs(live, rendered))
+            return (null, new ResourceConflictError(rendered.Kind, rendered.Name()));
+        return (live, error is { NotFound: false } ? error : null);
+    }
+
+    /// <summary>A CA's Secret is created rather than applied, so that only one writer succeeds. Its creator therefore
+    /// co-owns every entry, and only a merge patch can remove one.</summary>
+    Task<ReconcileError?> ReplaceDataAsync(V1Secret rendered)
+    {
+        var live = view.Secrets.FirstOrDefault(secret => secret.Name() == rendered.Name());
+        var data = new Fields(live?.Data?.Keys.Select(entry => KeyValuePair.Create(entry, (object?)null)));
         foreach (var (entry, value) in rendered.Data)
             data[entry] = value;
-        return writer.PatchAsync<V1Secret>(
-            ObjectWriter.Key(view, rendered.Metadata.Name),
-            new Fields
-            {
-                ["metadata"] = new Fields { ["resourceVersion"] = rendered.Metadata.ResourceVersion },
-                ["data"] = data,
-            },
-            cache: null,
-            cancellation
-        );
+        var metadata = new Fields { ["resourceVersion"] = rendered.ResourceVersion() };
+        return writer.PatchAsync<V1Secret>(rendered.Name(), new Fields { ["metadata"] = metadata, ["data"] = data });
     }
 }

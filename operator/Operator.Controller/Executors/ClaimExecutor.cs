@@ -3,88 +3,58 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Changes volume claims by merge patches: other controllers have fields on them that apply would have to know
-/// of.</summary>
-sealed class ClaimExecutor(KubeApi api, Caches caches)
+/// <summary>Changes PVCs with merge patches, because other controllers own fields of them too.</summary>
+sealed class ClaimExecutor(ObjectWriter writer)
 {
-    readonly ObjectWriter writer = new(api);
-
-    /// <returns>Null, or what went wrong.</returns>
-    public Task<string?> ExecuteAsync(ClusterView view, Step.ClaimChange step, CancellationToken cancellation) =>
+    public Task<ReconcileError?> ExecuteAsync(Step.ClaimChange step) =>
         step switch
         {
-            Step.DeleteClaim delete => DeleteAsync(view, delete, cancellation),
-            Step.ResizeClaim resize => ResizeAsync(view, resize, cancellation),
-            Step.ModifyClaim modify => ModifyAsync(view, modify, cancellation),
-            Step.MarkClaim mark => MarkAsync(view, mark, cancellation),
-            Step.OwnClaim own => writer.OwnAsync(view, (own.Claim, own.Uid, own.Owned), caches.Claims, cancellation),
-            _ => throw new InvalidOperationException($"{step.GetType().Name} is no step about volume claims"),
+            Step.DeleteClaim delete => DeleteAsync(delete),
+            Step.ResizeClaim resize => ResizeAsync(resize),
+            Step.ModifyClaim modify => PatchSpecAsync(modify.Claim, modify.Uid, "volumeAttributesClassName", modify.AttributesClass),
+            Step.MarkClaim mark => MarkAsync(mark),
+            Step.OwnClaim own => writer.SetOwnedAsync<V1PersistentVolumeClaim>(own.Claim, own.Uid, own.Owned),
+            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 
-    Task<string?> PatchAsync(ClusterView view, string claim, Fields patch, CancellationToken cancellation) =>
-        writer.PatchAsync(ObjectWriter.Key(view, claim), patch, caches.Claims, cancellation);
-
-    /// <summary>A cache that lags may not know of the pod yet: it was made a moment ago, and its member is removed
-    /// already. So Kubernetes itself is asked.</summary>
-    async Task<string?> DeleteAsync(ClusterView view, Step.DeleteClaim delete, CancellationToken cancellation)
+    /// <summary>Queries the API server first, because a stale cache may not have a pod that was just created.</summary>
+    async Task<ReconcileError?> DeleteAsync(Step.DeleteClaim delete)
     {
-        var pod = await api.GetAsync<V1Pod>(ObjectWriter.Key(view, delete.Member.Pod), cancellation);
-        if (pod.Value is { } there)
-            caches.Pods.Upsert(there);
+        var pod = await writer.RefreshAsync<V1Pod>(delete.Member.Pod);
         if (pod.Error is not { NotFound: true })
-            return pod.Error?.ToString();
+            return pod.Error;
         if (delete.UnboundVersion is not null)
         {
-            // It may be about to make a pod, which would wait for this claim for good.
-            var set = await api.GetAsync<V1StatefulSet>(ObjectWriter.Key(view, delete.Member.ToString()), cancellation);
+            // The StatefulSet may be about to create a pod, which would wait for this PVC forever.
+            var set = await writer.GetAsync<V1StatefulSet>(delete.Member.ToString());
             if (set.Error is not { NotFound: true })
-                return set.Error?.ToString();
+                return set.Error;
         }
 
-        return ObjectWriter.Words(
-            await api.DeleteAsync<V1PersistentVolumeClaim>(
-                ObjectWriter.Key(view, delete.Claim),
-                delete.Uid,
-                delete.UnboundVersion,
-                graceSeconds: null,
-                cancellation
-            )
-        );
+        return await writer.DeleteAsync<V1PersistentVolumeClaim>(delete.Claim, delete.Uid, delete.UnboundVersion);
     }
 
-    async Task<string?> ResizeAsync(ClusterView view, Step.ResizeClaim resize, CancellationToken cancellation)
+    async Task<ReconcileError?> ResizeAsync(Step.ResizeClaim resize)
     {
-        var requests = new Fields { ["storage"] = resize.Size.Text };
-        var patch = new Fields
-        {
-            ["metadata"] = new Fields { ["uid"] = resize.Uid },
-            ["spec"] = new Fields { ["resources"] = new Fields { ["requests"] = requests } },
-        };
-        return await PatchAsync(view, resize.Claim, patch, cancellation) is { } refused
-            ? $"volume claim {resize.Claim} cannot have {resize.Size}: {refused}; where the StorageClass cannot"
-                + " grow volumes, set spec.storage.size back to what they have"
+        const string remedy = "where the StorageClass cannot grow volumes, set spec.storage.size back to what they have";
+        var resources = new Fields { ["requests"] = new Fields { ["storage"] = resize.Size.Text } };
+        return await PatchSpecAsync(resize.Claim, resize.Uid, "resources", resources) is { } error
+            ? new WrappedError($"volume claim {resize.Claim} cannot have {resize.Size}", error, remedy)
             : null;
     }
 
-    Task<string?> ModifyAsync(ClusterView view, Step.ModifyClaim modify, CancellationToken cancellation)
-    {
-        var patch = new Fields
+    Task<ReconcileError?> PatchSpecAsync(string claim, string uid, string field, object? value) =>
+        writer.PatchAsync<V1PersistentVolumeClaim>(claim, new Fields
         {
-            ["metadata"] = new Fields { ["uid"] = modify.Uid },
-            ["spec"] = new Fields { ["volumeAttributesClassName"] = modify.AttributesClass },
-        };
-        return PatchAsync(view, modify.Claim, patch, cancellation);
-    }
+            ["metadata"] = new Fields { ["uid"] = uid },
+            ["spec"] = new Fields { [field] = value },
+        });
 
-    Task<string?> MarkAsync(ClusterView view, Step.MarkClaim mark, CancellationToken cancellation)
+    Task<ReconcileError?> MarkAsync(Step.MarkClaim mark)
     {
-        // By an older state of the claim, the word that its member is leaving would be taken away again.
-        var judged = view.Claims.First(claim => claim.Metadata.Name == mark.Claim).Metadata;
-        var metadata = new Fields
-        {
-            ["resourceVersion"] = judged.ResourceVersion,
-            ["annotations"] = mark.Mark.ToAnnotations(),
-        };
-        return PatchAsync(view, mark.Claim, new Fields { ["metadata"] = metadata }, cancellation);
+        // A write based on a stale PVC could remove the annotation that says that its member is leaving.
+        var version = writer.View.Claims.First(claim => claim.Name() == mark.Claim).ResourceVersion();
+        var metadata = new Fields { ["resourceVersion"] = version, ["annotations"] = mark.Mark.ToAnnotations() };
+        return writer.PatchAsync<V1PersistentVolumeClaim>(mark.Claim, new Fields { ["metadata"] = metadata });
     }
 }

@@ -3,34 +3,27 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Carries out one step.</summary>
-sealed class Executor(
-    KubeApi api,
-    Caches caches,
-    MemberClient members,
-    AuthExecutor authentication,
-    LoginTokens tokens,
-    EventRecorder events,
-    Fence fence
-)
+/// <summary>Executes one step of a plan. Like all executors, it returns null on success.</summary>
+sealed class Executor(KubeApi api, Caches caches, MemberClient members, AuthObserver authentication, LoginTokens tokens, EventRecorder events, Fence fence)
 {
-    readonly ObjectExecutor objects = new(api, caches, events);
+    readonly DriftReporter drift = new(events);
     readonly MemberExecutor membership = new(members, tokens);
-    readonly ClaimExecutor claims = new(api, caches);
-    readonly CertificateExecutor certificates = new(api, caches);
+    readonly AuthExecutor auth = new(members, authentication, tokens);
 
-    /// <returns>Null, or what went wrong.</returns>
-    public Task<string?> ExecuteAsync(ClusterView view, Step step, CancellationToken cancellation)
+    public Task<ReconcileError?> ExecuteAsync(ClusterView view, Step step, CancellationToken cancellation)
     {
         fence.Require();
+        var writer = new ObjectWriter(api, caches, view, cancellation);
         return step switch
         {
             Step.MemberChange change => membership.ExecuteAsync(view, change, cancellation),
-            Step.ClaimChange change => claims.ExecuteAsync(view, change, cancellation),
-            Step.CertificateChange change => certificates.ExecuteAsync(view, change, cancellation),
-            Step.Apply { Object: V1Secret secret } => certificates.ApplyAsync(view, secret, cancellation),
-            Step.Authentication change => authentication.ExecuteAsync(view, change, cancellation),
-            _ => objects.ExecuteAsync(view, step, cancellation),
+            Step.Authentication change => auth.ExecuteAsync(writer, change, cancellation),
+            Step.ClaimChange change => new ClaimExecutor(writer).ExecuteAsync(change),
+            Step.CertificateChange change => new CertificateExecutor(writer).ExecuteAsync(change),
+            Step.Apply { Object: V1Secret secret } => new CertificateExecutor(writer).ApplyAsync(secret),
+            Step.TryPod attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
+            Step.TryVolume attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
+            _ => new ObjectExecutor(writer, caches, drift).ExecuteAsync(step),
         };
     }
 }

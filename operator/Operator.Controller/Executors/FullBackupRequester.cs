@@ -15,8 +15,7 @@ sealed class FullBackupRequester(
     TimeProvider time
 )
 {
-    /// <returns>Null, or what the agent has against it, or the API server.</returns>
-    public async Task<string?> AskAsync(
+    public async Task<ReconcileError?> RequestAsync(
         StoreCluster cluster,
         MemberName member,
         StoreBackupStatus status,
@@ -37,12 +36,12 @@ sealed class FullBackupRequester(
             cancellation
         );
         if (view.SecretsRefused is { } unread)
-            return $"the Secrets of the cluster's certificates cannot be read: {unread}";
+            return new SecretsUnreadableError("the Secrets of the cluster's certificates", unread);
         if (members.AgentOf(view, member) is not { } address)
             return null;
         var login = (await authentication.ReadSecretsAsync(view, cancellation))?.Agents;
         if (login?.Unread is { } refused)
-            return $"the Secret of the agent's login cannot be read: {refused}";
-        return await agents.AskForFullAsync(address, member, status.After ?? "", login?.Password, cancellation);
+            return new SecretsUnreadableError("the Secret of the agent's login", refused);
+        return await agents.RequestFullBackupAsync(address, member, status.After ?? "", login?.Password, cancellation);
     }
 }

@@ -2,41 +2,38 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Asks members to change who they are.</summary>
+/// <summary>Changes the membership, or transfers the leadership.</summary>
 sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
 {
-    /// <returns>Null, or what went wrong.</returns>
-    public async Task<string?> ExecuteAsync(ClusterView view, Step.MemberChange step, CancellationToken cancellation)
+    public async Task<ReconcileError?> ExecuteAsync(ClusterView view, Step.MemberChange step, CancellationToken cancellation)
     {
-        var token = tokens.Of(view.Cluster)?.Token;
-        return step switch
+        var address = step switch
         {
-            Step.AddLearner add => await AskAnyAsync(view, null, address =>
-                members.AddLearnerAsync(address, token, add.PeerUrl, cancellation)
-            ),
-            Step.Promote promote => await AskAnyAsync(view, promote.Member, address =>
-                members.PromoteAsync(address, token, promote.Id, cancellation)
-            ),
-            Step.RemoveMember remove => await AskAnyAsync(view, remove.Member, address =>
-                members.RemoveAsync(address, token, remove.Id, cancellation)
-            ),
-            Step.MoveLeader move => members.EndpointOf(view, move.From) is { } leader
-                ? await members.MoveLeaderAsync(leader, token, move.ToId, cancellation)
-                : $"the leader {move.From} has no address",
-            _ => throw new InvalidOperationException($"{step.GetType().Name} is no step about members"),
+            Step.MoveLeader move => members.EndpointOf(view, move.From),
+            Step.Promote promote => AnyMember(view, promote.Member),
+            Step.RemoveMember remove => AnyMember(view, remove.Member),
+            _ => AnyMember(view, subject: null),
         };
+        if (address is null)
+            return new NoMemberAvailableError();
+        var member = members.Session(address, tokens.Of(view.Cluster)?.Token, cancellation);
+        Func<Task> change = step switch
+        {
+            Step.AddLearner add => async () => await member.Cluster.MemberAddAsync(new() { PeerURLs = { add.PeerUrl }, IsLearner = true }, member.Slow),
+            Step.Promote promote => async () => await member.Cluster.MemberPromoteAsync(new() { ID = promote.Id }, member.Slow),
+            Step.RemoveMember remove => async () => await member.Cluster.MemberRemoveAsync(new() { ID = remove.Id }, member.Slow),
+            Step.MoveLeader move => async () => await member.Maintenance.MoveLeaderAsync(new() { TargetID = move.ToId }, member.Slow),
+            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
+        };
+        return await member.ChangeAsync(change);
     }
 
-    /// <summary>Any member passes a change on to the leader; the one that the change is about is asked last.</summary>
-    async Task<string?> AskAnyAsync(ClusterView view, MemberName? about, Func<MemberEndpoint, Task<string?>> ask)
-    {
-        var asked = view
-            .Reports.Where(report => report.Value.Leader != 0)
-            .OrderBy(report => report.Key == about)
+    /// <summary>Every member forwards a change to the leader. The subject of the change is the last choice.</summary>
+    MemberEndpoint? AnyMember(ClusterView view, MemberName? subject) =>
+        view.Reports.Where(report => report.Value.Leader != 0)
+            .OrderBy(report => report.Key == subject)
             .ThenByDescending(report => report.Value.Leader == report.Value.MemberId)
             .ThenBy(report => report.Key.Number)
             .Select(report => members.EndpointOf(view, report.Key))
             .FirstOrDefault(address => address is not null);
-        return asked is null ? "no member answers" : await ask(asked);
-    }
 }

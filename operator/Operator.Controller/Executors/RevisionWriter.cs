@@ -33,7 +33,7 @@ sealed class RevisionWriter(KubeApi api, ObjectCache<V1ControllerRevision> cache
         foreach (var revision in SpecRevisions.Obsolete(view, status))
         {
             fence.Require();
-            var key = ObjectCache<V1ControllerRevision>.KeyOf(revision);
+            var key = ObjectKey.Of(revision);
             if (await api.DeleteAsync<V1ControllerRevision>(key, revision.Uid(), cancellation) is null)
                 cache.Remove(revision);
         }

@@ -54,11 +54,11 @@ sealed class Caches
     /// <summary>By StoreCluster: when Kubernetes last said that it would take one more volume claim.</summary>
     public ConcurrentDictionary<ObjectKey, DateTime> AcceptedVolumes { get; } = new();
 
-    public ObjectCache<StoreCluster> Clusters { get; } = new(cluster => ObjectCache<StoreCluster>.KeyOf(cluster));
-    public ObjectCache<StoreBackup> Backups { get; } = new(backup => ObjectCache<StoreBackup>.KeyOf(backup));
+    public ObjectCache<StoreCluster> Clusters { get; } = new(cluster => ObjectKey.Of(cluster));
+    public ObjectCache<StoreBackup> Backups { get; } = new(backup => ObjectKey.Of(backup));
     public ObjectCache<StoreBackupSchedule> Schedules { get; } =
-        new(schedule => ObjectCache<StoreBackupSchedule>.KeyOf(schedule));
-    public ObjectCache<StoreRestore> Restores { get; } = new(restore => ObjectCache<StoreRestore>.KeyOf(restore));
+        new(schedule => ObjectKey.Of(schedule));
+    public ObjectCache<StoreRestore> Restores { get; } = new(restore => ObjectKey.Of(restore));
     public ObjectCache<V1StatefulSet> StatefulSets { get; } = new(ByLabel);
     public ObjectCache<V1ControllerRevision> Revisions { get; } = new(ByLabel);
     public ObjectCache<V1Pod> Pods { get; } = new(ByLabel);
@@ -68,6 +68,17 @@ sealed class Caches
     public ObjectCache<V1NetworkPolicy> NetworkPolicies { get; } = new(ByLabel);
 
     public IReadOnlyList<IReflector> Reflectors => reflectors;
+
+    /// <summary>Stores the response to a write, so that the next reconcile sees it before the watch delivers it.
+    /// Objects of a kind without a cache are ignored.</summary>
+    public ApiResult<T> Update<T>(ApiResult<T> response)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        object[] all = [Clusters, Backups, Schedules, Restores, StatefulSets, Revisions, Pods, Claims, Services, Budgets, NetworkPolicies];
+        if (response.Value is { } item)
+            all.OfType<ObjectCache<T>>().SingleOrDefault()?.Upsert(item);
+        return response;
+    }
 
     /// <summary>Of the cluster's members: made by a StatefulSet of the member's name, and by the one that is there now
     /// unless the pod is on its way out. Anybody who may make pods can write the labels, and what answers there would

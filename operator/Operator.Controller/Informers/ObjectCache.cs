@@ -63,8 +63,6 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
     /// <summary>Whom a change of this object concerns.</summary>
     public ObjectKey? OwnerOf(T item) => owner(item);
 
-    public static ObjectKey KeyOf(T item) => new(item.Metadata.NamespaceProperty ?? "", item.Metadata.Name);
-
     /// <summary>False when a newer version is there already, or it has ended since.</summary>
     public bool Upsert(T item)
     {
@@ -72,7 +70,7 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
         item.Metadata.ManagedFields = null;
         lock (gate)
         {
-            var key = KeyOf(item);
+            var key = ObjectKey.Of(item);
             if (snapshot.Items.TryGetValue(key, out var there) && Version(there) > Version(item))
                 return false;
             if (ends.TryGetValue(key, out var end) && end >= Version(item))
@@ -107,36 +105,22 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
         }
     }
 
-    /// <inheritdoc cref="Remove(T)"/>
-    public void Remove(Unreadable flaw)
+    public void Remove(Unreadable deleted) => Remove(deleted.Key, Parse(deleted.Version));
+
+    public void Remove(T deleted) => Remove(ObjectKey.Of(deleted), Version(deleted));
+
+    void Remove(ObjectKey key, ulong version)
     {
         lock (gate)
         {
-            if (snapshot.Items.TryGetValue(flaw.Key, out var there))
+            if (snapshot.Items.TryGetValue(key, out var cached))
             {
-                if (Version(there) > Parse(flaw.Version))
+                if (Version(cached) > version)
                     return;
-                snapshot = Drop(snapshot, flaw.Key, there);
+                snapshot = Drop(snapshot, key, cached);
             }
 
-            End(flaw.Key, Parse(flaw.Version));
-        }
-    }
-
-    /// <summary>It has ended.</summary>
-    public void Remove(T item)
-    {
-        lock (gate)
-        {
-            var key = KeyOf(item);
-            if (snapshot.Items.TryGetValue(key, out var there))
-            {
-                if (Version(there) > Version(item))
-                    return;
-                snapshot = Drop(snapshot, key, there);
-            }
-
-            End(key, Version(item));
+            End(key, version);
         }
     }
 
@@ -148,7 +132,7 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
         {
             var forgotten = snapshot.Items.Values.Where(inScope).ToList();
             foreach (var item in forgotten)
-                snapshot = Drop(snapshot, KeyOf(item), item);
+                snapshot = Drop(snapshot, ObjectKey.Of(item), item);
             return forgotten;
         }
     }
@@ -169,7 +153,7 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
         var gone = new List<T>();
         lock (gate)
         {
-            var listed = items.Select(KeyOf).Concat(flaws?.Select(flaw => flaw.Key) ?? []).ToHashSet();
+            var listed = items.Select(ObjectKey.Of).Concat(flaws?.Select(flaw => flaw.Key) ?? []).ToHashSet();
             unreadable = unreadable.RemoveRange(
                 unreadable.Keys.Where(key =>
                     (scope is null || key.Namespace == scope)
@@ -184,8 +168,8 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
 
             foreach (var item in gone)
             {
-                snapshot = Drop(snapshot, KeyOf(item), item);
-                End(KeyOf(item), Parse(resourceVersion));
+                snapshot = Drop(snapshot, ObjectKey.Of(item), item);
+                End(ObjectKey.Of(item), Parse(resourceVersion));
             }
         }
 

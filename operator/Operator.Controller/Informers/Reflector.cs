@@ -8,7 +8,7 @@ namespace Operator.Controller;
 
 /// <summary>Keeps a store equal to a collection of the API server: lists, watches from there, and never stops
 /// trying.</summary>
-sealed class Reflector<T>(
+sealed partial class Reflector<T>(
     KubeApi api,
     string? @namespace,
     string? labels,
@@ -24,7 +24,6 @@ sealed class Reflector<T>(
     /// opened anew.</summary>
     public static readonly TimeSpan IdleMost = TimeSpan.FromSeconds(90);
 
-    static readonly TimeSpan BackOffMost = TimeSpan.FromSeconds(30);
     readonly TaskCompletionSource synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     long lastSeen = time.GetTimestamp();
     int failures;
@@ -60,7 +59,7 @@ sealed class Reflector<T>(
                 when (failure is HttpRequestException or IOException or TimeoutException or JsonException)
             {
                 // From the last version seen; if the server has forgotten it, it says so, and the next turn lists.
-                Log.WatchFailed(log, Kind, failure.Message);
+                LogWatchFailed(Kind, failure.Message);
                 await PauseAsync(cancellation);
             }
         }
@@ -74,7 +73,7 @@ sealed class Reflector<T>(
         {
             if (IsClosed(error))
                 Close(error);
-            Log.ListFailed(log, Kind, error.ToString());
+            LogListFailed(Kind, error.ToString());
             await PauseAsync(cancellation);
             return null;
         }
@@ -146,7 +145,7 @@ sealed class Reflector<T>(
 
     async Task<string?> RefusedAsync(ApiError error, string version, CancellationToken cancellation)
     {
-        Log.WatchFailed(log, Kind, error.ToString());
+        LogWatchFailed(Kind, error.ToString());
         if (IsClosed(error))
         {
             Close(error);
@@ -181,7 +180,7 @@ sealed class Reflector<T>(
 
         if (change.Kind == WatchEventKind.Delete)
         {
-            room?.Free<T>(ObjectCache<T>.KeyOf(item));
+            room?.Free<T>(ObjectKey.Of(item));
             store.Remove(item);
         }
         else
@@ -193,7 +192,7 @@ sealed class Reflector<T>(
     void Announce(Unreadable flaw)
     {
         OperatorMetrics.Misread(Kind);
-        Log.Unreadable(log, Kind, flaw.Key, flaw.Why);
+        LogUnreadable(Kind, flaw.Key, flaw.Why);
         if (flaw.Cluster is { } owner)
             changed(owner);
     }
@@ -214,9 +213,18 @@ sealed class Reflector<T>(
 
     Task PauseAsync(CancellationToken cancellation)
     {
-        var most = Math.Min(BackOffMost.TotalSeconds, 0.2 * Math.Pow(2, Math.Min(failures++, 10)));
-        return Task.Delay(TimeSpan.FromSeconds(most * (0.5 + Random.Shared.NextDouble() / 2)), time, cancellation);
+        var jitter = 0.5 + Random.Shared.NextDouble() / 2;
+        return Task.Delay(jitter * ExponentialBackoff.Delay(++failures, firstMilliseconds: 200), time, cancellation);
     }
+
+    [LoggerMessage(LogLevel.Warning, "watch of {Kind} ended: {Error}; trying again")]
+    partial void LogWatchFailed(string kind, string error);
+
+    [LoggerMessage(LogLevel.Warning, "list of {Kind} failed: {Error}; trying again")]
+    partial void LogListFailed(string kind, string error);
+
+    [LoggerMessage(LogLevel.Warning, "{Kind} {Entity} cannot be read: {Why}; all others are looked after")]
+    partial void LogUnreadable(string kind, ObjectKey entity, string why);
 }
 
 /// <summary>A reflector whatever its kind: what health and start-up ask of it.</summary>

@@ -2,29 +2,33 @@ using System.Net;
 
 namespace Operator.Controller;
 
-/// <summary>A refusal of the API server, as a value: conflicts and absences are ordinary here.</summary>
-sealed record ApiError(HttpStatusCode Status, string Reason, string Message)
+/// <summary>An error response of the API server, as a value: conflicts and missing objects are expected.</summary>
+/// <param name="Reason">The machine-readable reason of the Status object.</param>
+sealed record ApiError(HttpStatusCode Status, string Reason, string Detail)
+    : ReconcileError($"{(int)Status} {Reason}: {Detail}")
 {
+    /// <summary>The request succeeded, but its response is malformed or exceeds a limit of the operator.</summary>
+    public static ApiError Unreadable(string detail) => new(HttpStatusCode.OK, nameof(Unreadable), detail);
+
+    public bool IsUnreadable => Status == HttpStatusCode.OK;
+
     public bool NotFound => Status == HttpStatusCode.NotFound;
 
-    /// <summary>Somebody else wrote first (or, on create, the object exists): look again.</summary>
+    /// <summary>Another writer was first, or the object to create exists.</summary>
     public bool Conflict => Status == HttpStatusCode.Conflict;
 
-    /// <summary>Of a write to an object that was seen: it is gone, or there is another one of that name, or somebody
-    /// else wrote first. Nothing is wrong; the next pass looks again.</summary>
+    /// <summary>The object changed or disappeared after it was observed. The next reconcile observes it again.</summary>
     public bool IsOutdated => NotFound || Conflict;
 
-    /// <summary>The resource version is older than what the server remembers: list again.</summary>
+    /// <summary>The resource version has been compacted, so a new list is needed.</summary>
     public bool Gone => Status == HttpStatusCode.Gone;
 
-    /// <summary>Whether a dry run passed admission: the name is checked last.</summary>
-    public bool SaysNothing => Reason == "AlreadyExists";
+    /// <summary>For a dry run, this means that admission passed: the name is checked last.</summary>
+    public bool AlreadyExists => Reason == "AlreadyExists";
 
-    /// <summary>For a pod, an exceeded quota is no verdict either: <see cref="Core.PodQuota"/> decides. Kubernetes
-    /// distinguishes it from other 403 responses only by this phrase.</summary>
-    public bool SaysNothingOfPod => SaysNothing || Message.Contains("exceeded quota", StringComparison.Ordinal);
-
-    public override string ToString() => $"{(int)Status} {Reason}: {Message}";
+    /// <summary>The only place that reads the text of a Status. The ResourceQuota admission plugin responds with a
+    /// plain 403 that has neither a reason nor a cause of its own.</summary>
+    public bool ExceedsQuota => Detail.Contains("exceeded quota", StringComparison.Ordinal);
 }
 
 /// <summary>Either a value or an error.</summary>

@@ -7,7 +7,7 @@ namespace Operator.Controller;
 
 /// <summary>Tells people what happened, as events.k8s.io events on the object that it is about. No pass waits for an
 /// event, or fails because of one.</summary>
-sealed class EventRecorder(KubeApi api, string identity, TimeProvider time, ILogger log)
+sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider time, ILogger log)
 {
     static readonly TimeSpan Quiet = TimeSpan.FromMinutes(5);
 
@@ -78,11 +78,11 @@ sealed class EventRecorder(KubeApi api, string identity, TimeProvider time, ILog
         {
             var answer = await api.CreateAsync(item, cancellation);
             if (answer.Error is { } error)
-                Log.EventFailed(log, item.Reason, error.ToString());
+                LogEventFailed(item.Reason, error.ToString());
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
-            Log.EventFailed(log, item.Reason, failure.Message);
+            LogEventFailed(item.Reason, failure.Message);
         }
     }
 
@@ -155,4 +155,7 @@ sealed class EventRecorder(KubeApi api, string identity, TimeProvider time, ILog
             }
         );
     }
+
+    [LoggerMessage(LogLevel.Debug, "event {Reason} could not be written: {Error}")]
+    partial void LogEventFailed(string reason, string error);
 }

@@ -1,31 +1,20 @@
+using k8s;
 using k8s.Models;
 
 namespace Operator.Controller;
 
-/// <summary>Of an object, as a merge patch has them: null takes a field away, and what is not named stays.</summary>
-sealed class Fields : Dictionary<string, object?>
+/// <summary>An object in a JSON merge patch: null removes a field, and omitted fields stay unchanged.</summary>
+sealed class Fields(IEnumerable<KeyValuePair<string, object?>>? fields = null)
+    : Dictionary<string, object?>(fields ?? [], StringComparer.Ordinal)
 {
-    public Fields()
-        : base(StringComparer.Ordinal) { }
-
-    public Fields(IEnumerable<KeyValuePair<string, object?>> fields)
-        : base(fields, StringComparer.Ordinal) { }
+    /// <summary>Sets one field of the metadata, provided that the object still has this UID.</summary>
+    public static Fields Metadata(string uid, string field, object? value) =>
+        new() { ["metadata"] = new Fields { ["uid"] = uid, [field] = value } };
 
     /// <summary>Gives the live object the labels of the rendered one.</summary>
     public static Fields Labels(IMetadata<V1ObjectMeta> live, IMetadata<V1ObjectMeta> rendered) =>
-        new()
-        {
-            ["metadata"] = new Fields { ["uid"] = live.Uid(), ["labels"] = rendered.Labels() },
-        };
+        Metadata(live.Uid(), "labels", rendered.Labels());
 
-    /// <summary>One annotation, of the object with this uid alone.</summary>
     public static Fields Annotation(string uid, string name, string value) =>
-        new()
-        {
-            ["metadata"] = new Fields
-            {
-                ["uid"] = uid,
-                ["annotations"] = new Fields { [name] = value },
-            },
-        };
+        Metadata(uid, "annotations", new Fields { [name] = value });
 }

@@ -98,9 +98,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             if (page.Error is { } error)
                 return error;
             if (bytes > PassBytesMost)
-                return new ApiError(
-                    HttpStatusCode.OK,
-                    "TooLarge",
+                return ApiError.Unreadable(
                     $"the {ResourceKind.Of<T>().Kind}s with {labels ?? fields} have more than"
                         + $" {PassBytesMost >> 20} MiB together; delete those that are not the operator's"
                 );
@@ -128,24 +126,18 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         SendAsync<T>(
             HttpMethod.Post,
-            ResourceKind.Of<T>().Path(value.Metadata.NamespaceProperty),
+            ResourceKind.Of<T>().Path(value.Namespace()),
             Json(value),
             cancellation
         );
 
-    /// <summary>Whether it would be created; it is not. Whoever has the name already does not matter before what is
-    /// wrong with the value.</summary>
-    public async Task<ApiError?> TryCreateAsync<T>(T value, CancellationToken cancellation)
+    /// <summary>A server-side dry run of a create. An existing object of that name does not count as an error.</summary>
+    public async Task<ApiError?> DryRunAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        var answer = await SendAsync<JsonDocument>(
-            HttpMethod.Post,
-            $"{ResourceKind.Of<T>().Path(value.Metadata.NamespaceProperty)}?dryRun=All",
-            Json(value),
-            cancellation
-        );
-        answer.Value?.Dispose();
-        return answer.Error;
+        var path = $"{ResourceKind.Of<T>().Path(value.Namespace())}?dryRun=All";
+        var error = await SendIgnoringBodyAsync(HttpMethod.Post, path, Json(value), cancellation);
+        return error is { AlreadyExists: false } ? error : null;
     }
 
     /// <summary>Compare-and-swap on the resource version that the value carries.</summary>
@@ -153,7 +145,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         SendAsync<T>(
             HttpMethod.Put,
-            ResourceKind.Of<T>().Path(value.Metadata.NamespaceProperty, value.Metadata.Name),
+            PathOf<T>(ObjectKey.Of(value)),
             Json(value),
             cancellation
         );
@@ -165,7 +157,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     public Task<ApiResult<T>> ReplaceStatusAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>, IHasStatus
     {
-        var path = ResourceKind.Of<T>().Path(value.Metadata.NamespaceProperty, value.Metadata.Name, "status");
+        var path = PathOf<T>(ObjectKey.Of(value), "status");
         static Fields Add(string path, object? value) =>
             new()
             {
@@ -190,58 +182,41 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     /// are removed.</summary>
     public Task<ApiResult<T>> ApplyAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
-    {
-        var path = ResourceKind.Of<T>().Path(value.Metadata.NamespaceProperty, value.Metadata.Name);
-        return SendAsync<T>(
-            HttpMethod.Patch,
-            $"{path}?fieldManager={Names.FieldManager}&force=true",
-            Json(value, "application/apply-patch+yaml"),
-            cancellation
-        );
-    }
+    => SendAsync<T>(HttpMethod.Patch, PathOf<T>(ObjectKey.Of(value)) + $"?fieldManager={Names.FieldManager}&force=true", Json(value, "application/apply-patch+yaml"), cancellation);
 
     public Task<ApiResult<T>> MergePatchAsync<T>(ObjectKey key, Fields patch, CancellationToken cancellation)
         where T : class =>
         SendAsync<T>(
             HttpMethod.Patch,
-            ResourceKind.Of<T>().Path(key.Namespace, key.Name) + $"?fieldManager={Names.FieldManager}",
+            PathOf<T>(key) + $"?fieldManager={Names.FieldManager}",
             Json(patch, "application/merge-patch+json"),
             cancellation
         );
 
     /// <summary>Of an object that may be unreadable as a <typeparamref name="T"/>.</summary>
     public Task<ApiResult<JsonDocument>> GetTextAsync<T>(ObjectKey key, CancellationToken cancellation) =>
-        SendAsync<JsonDocument>(HttpMethod.Get, ResourceKind.Of<T>().Path(key.Namespace, key.Name), null, cancellation);
+        SendAsync<JsonDocument>(HttpMethod.Get, PathOf<T>(key), null, cancellation);
 
     /// <inheritdoc cref="GetTextAsync"/>
-    public async Task<ApiError?> PatchStatusAsync<T>(ObjectKey key, string json, CancellationToken cancellation)
-    {
-        var answer = await SendAsync<JsonDocument>(
+    public Task<ApiError?> PatchStatusAsync<T>(ObjectKey key, string json, CancellationToken cancellation) =>
+        SendIgnoringBodyAsync(
             HttpMethod.Patch,
-            ResourceKind.Of<T>().Path(key.Namespace, key.Name, "status") + $"?fieldManager={Names.FieldManager}",
+            PathOf<T>(key, "status") + $"?fieldManager={Names.FieldManager}",
             Content(json, "application/merge-patch+json"),
             cancellation
         );
-        answer.Value?.Dispose();
-        return answer.Error;
-    }
 
-    /// <summary>Deletes the object with this uid and no later one of the same name; dependents go after it, in the
-    /// background.</summary>
-    public Task<ApiError?> DeleteAsync<T>(ObjectKey key, string uid, CancellationToken cancellation)
-        where T : class => DeleteAsync<T>(key, uid, version: null, graceSeconds: null, cancellation);
-
-    /// <inheritdoc cref="DeleteAsync{T}(ObjectKey, string, CancellationToken)"/>
-    /// <param name="version">Only as long as it is the object's resource version; any when null.</param>
-    /// <param name="graceSeconds">Of a pod: 0 forgets it without its kubelet's word; its own when null.</param>
-    public async Task<ApiError?> DeleteAsync<T>(
+    /// <summary>Deletes the object with this UID, but not a later one of the same name. Its dependents are deleted in
+    /// the background.</summary>
+    /// <param name="version">The resource version that the object must still have.</param>
+    /// <param name="graceSeconds">Overrides a pod's grace period; 0 deletes it without waiting for the kubelet.</param>
+    public Task<ApiError?> DeleteAsync<T>(
         ObjectKey key,
         string uid,
-        string? version,
-        long? graceSeconds,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        string? version = null,
+        long? graceSeconds = null
     )
-        where T : class
     {
         var options = new V1DeleteOptions
         {
@@ -251,14 +226,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             Preconditions = new V1Preconditions { Uid = uid, ResourceVersion = version },
             GracePeriodSeconds = graceSeconds,
         };
-        var answer = await SendAsync<JsonDocument>(
-            HttpMethod.Delete,
-            ResourceKind.Of<T>().Path(key.Namespace, key.Name),
-            Json(options),
-            cancellation
-        );
-        answer.Value?.Dispose();
-        return answer.Error;
+        return SendIgnoringBodyAsync(HttpMethod.Delete, PathOf<T>(key), Json(options), cancellation);
     }
 
     /// <summary>Opens a watch; the caller reads its lines and disposes the response. KubernetesClient's own watch does
@@ -314,9 +282,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             var read = ObjectReader.Read<T>(document.RootElement);
             return read.Object is { } value
                 ? value
-                : new ApiError(
-                    HttpStatusCode.OK,
-                    "Unreadable",
+                : ApiError.Unreadable(
                     $"{read.Flaw!.Kind} {read.Flaw.Key} cannot be read: {read.Flaw.Why}"
                 );
         }
@@ -344,9 +310,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         catch (JsonException unreadable)
         {
             // A proxy says something of its own, and says that all is well.
-            return new ApiError(
-                HttpStatusCode.OK,
-                "Unreadable",
+            return ApiError.Unreadable(
                 $"the answer to {method} {path} is none of an API server: {unreadable.Message}"
             );
         }
@@ -376,6 +340,16 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             Interlocked.Exchange(ref succeededAt, Stopwatch.GetTimestamp());
         return response;
     }
+
+    async Task<ApiError?> SendIgnoringBodyAsync(HttpMethod verb, string path, HttpContent body, CancellationToken cancellation)
+    {
+        var response = await SendAsync<JsonDocument>(verb, path, body, cancellation);
+        response.Value?.Dispose();
+        return response.Error;
+    }
+
+    static string PathOf<T>(ObjectKey key, string? subresource = null) =>
+        ResourceKind.Of<T>().Path(key.Namespace, key.Name, subresource);
 
     static StringContent Json(object value, string type = "application/json") =>
         Content(KubernetesJson.Serialize(value), type);

@@ -1,7 +1,12 @@
+using k8s;
+using k8s.Models;
+
 namespace Operator.Controller;
 
-/// <summary>Names an object of a kind that is understood.</summary>
+/// <summary>The namespace and name of an object whose kind follows from the context.</summary>
 readonly record struct ObjectKey(string Namespace, string Name)
 {
+    public static ObjectKey Of(IMetadata<V1ObjectMeta> item) => new(item.Namespace() ?? "", item.Name());
+
     public override string ToString() => $"{Namespace}/{Name}";
 }

@@ -13,7 +13,7 @@ namespace Operator.Controller;
 ///     or the process was stopped for a while.
 ///   - A renewal that fails is tried again until that deadline. One lost packet must not cost the leadership.
 /// </remarks>
-sealed class LeaderElector(KubeApi api, ObjectKey key, string identity, TimeProvider time, ILogger log)
+sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, TimeProvider time, ILogger log)
 {
     public static readonly TimeSpan Duration = TimeSpan.FromSeconds(15);
     public static readonly TimeSpan RenewDeadline = TimeSpan.FromSeconds(10);
@@ -35,7 +35,7 @@ sealed class LeaderElector(KubeApi api, ObjectKey key, string identity, TimeProv
             cancellation
         );
         OperatorMetrics.Leading(key.Name, true);
-        Log.Leading(log, identity);
+        LogLeading(identity);
         using var renewing = CancellationTokenSource.CreateLinkedTokenSource(fence.Lost);
         var renewal = RenewAsync(fence, renewing.Token);
         try
@@ -93,7 +93,7 @@ sealed class LeaderElector(KubeApi api, ObjectKey key, string identity, TimeProv
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
-            Log.LeaseFailed(log, failure.Message);
+            LogLeaseFailed(failure.Message);
             return false;
         }
     }
@@ -144,11 +144,11 @@ sealed class LeaderElector(KubeApi api, ObjectKey key, string identity, TimeProv
             mine.Spec.HolderIdentity = "";
             mine.Spec.LeaseDurationSeconds = 1;
             await api.ReplaceAsync(mine, hurry.Token);
-            Log.Released(log, identity);
+            LogReleased(identity);
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
         {
-            Log.LeaseFailed(log, failure.Message);
+            LogLeaseFailed(failure.Message);
         }
     }
 
@@ -163,7 +163,7 @@ sealed class LeaderElector(KubeApi api, ObjectKey key, string identity, TimeProv
     bool Refused(ApiError error)
     {
         if (!error.Conflict)
-            Log.LeaseFailed(log, error.ToString());
+            LogLeaseFailed(error.ToString());
         return false;
     }
 
@@ -198,4 +198,13 @@ sealed class LeaderElector(KubeApi api, ObjectKey key, string identity, TimeProv
     }
 
     static TimeSpan Jittered() => Retry * (0.8 + Random.Shared.NextDouble() * 0.4);
+
+    [LoggerMessage(LogLevel.Information, "{Identity} leads")]
+    partial void LogLeading(string identity);
+
+    [LoggerMessage(LogLevel.Warning, "the lease could not be taken or renewed: {Error}")]
+    partial void LogLeaseFailed(string error);
+
+    [LoggerMessage(LogLevel.Information, "{Identity} gave the lease back")]
+    partial void LogReleased(string identity);
 }

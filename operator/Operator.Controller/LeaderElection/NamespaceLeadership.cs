@@ -85,7 +85,7 @@ sealed class NamespaceLeadership(
     /// <summary>Whether somebody still looks after it, as far as is known.</summary>
     async Task<bool> AnswersAsync(StoreCluster cluster, CancellationToken cancellation)
     {
-        var key = ObjectCache<StoreCluster>.KeyOf(cluster);
+        var key = ObjectKey.Of(cluster);
         var now = time.GetTimestamp();
         if (questions.Count >= LeasesMost)
             questions.Clear();

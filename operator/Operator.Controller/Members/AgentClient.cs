@@ -70,8 +70,7 @@ sealed class AgentClient(MemberDialer dial)
     /// <param name="after">Empty when there is none.</param>
     /// <param name="password">That the agent logs in with, where members ask who calls. It is not sent: the agent knows
     /// what was made with it.</param>
-    /// <returns>Null, or what the agent has against it.</returns>
-    public async Task<string?> AskForFullAsync(
+    public async Task<ReconcileError?> RequestFullBackupAsync(
         MemberEndpoint agent,
         MemberName member,
         string after,
@@ -87,10 +86,7 @@ sealed class AgentClient(MemberDialer dial)
             async (client, patience) =>
             {
                 using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, patience);
-                return answer.IsSuccessStatusCode
-                    ? null
-                    : $"the agent of {member} refuses to take a backup: {(int)answer.StatusCode}"
-                        + $" {Words(answer.StatusCode)}";
+                return answer.IsSuccessStatusCode ? null : new AgentError(member, answer.StatusCode);
             },
             cancellation
         );
@@ -132,19 +128,23 @@ sealed class AgentClient(MemberDialer dial)
         }
     }
 
-    /// <summary>Never the answer's own: it would stand in a status, whoever wrote it.</summary>
-    static string Words(HttpStatusCode code) =>
-        code switch
-        {
-            HttpStatusCode.Unauthorized => "(the request does not prove that the operator knows its password)",
-            HttpStatusCode.ServiceUnavailable => "(it cannot read its password)",
-            _ => "(its log says why)",
-        };
-
     static string Proof(string password, string after) =>
         Convert.ToHexStringLower(
             HMACSHA256.HashData(Encoding.UTF8.GetBytes(password), Encoding.UTF8.GetBytes($"full after {after}"))
         );
+}
+
+/// <summary>An agent rejected a request. Its response body is untrusted and is never quoted.</summary>
+sealed record AgentError(MemberName Member, HttpStatusCode Status)
+    : ReconcileError($"the agent of {Member} refuses to take a backup: {(int)Status} ({Explain(Status)})")
+{
+    static string Explain(HttpStatusCode status) =>
+        status switch
+        {
+            HttpStatusCode.Unauthorized => "the request does not prove that the operator knows its password",
+            HttpStatusCode.ServiceUnavailable => "it cannot read its password",
+            _ => "its log says why",
+        };
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

@@ -20,20 +20,20 @@ sealed class LoginTokens(TimeProvider time)
 
     /// <summary>Of this very StoreCluster, and not of a former one of the same name.</summary>
     public (string Token, LoginUser User, string? Secret)? Of(StoreCluster cluster) =>
-        logins.TryGetValue(ObjectCache<StoreCluster>.KeyOf(cluster), out var login) && login.Uid == cluster.Uid()
+        logins.TryGetValue(ObjectKey.Of(cluster), out var login) && login.Uid == cluster.Uid()
             ? (login.Token, login.User, login.Secret)
             : null;
 
     /// <param name="secret">Uid of the operator's own Secret, as it was then.</param>
     public void Keep(StoreCluster cluster, string token, LoginUser user, string? secret) =>
-        logins[ObjectCache<StoreCluster>.KeyOf(cluster)] = new Login(cluster.Uid(), token, user, secret);
+        logins[ObjectKey.Of(cluster)] = new Login(cluster.Uid(), token, user, secret);
 
     /// <summary>The passwords were wrong: they are not tried again for a while, unless there are others.</summary>
     public void Refuse(StoreCluster cluster, AuthSecrets secrets) =>
-        refusals[ObjectCache<StoreCluster>.KeyOf(cluster)] = new Refusal(secrets, time.GetTimestamp());
+        refusals[ObjectKey.Of(cluster)] = new Refusal(secrets, time.GetTimestamp());
 
     public bool WereRefused(StoreCluster cluster, AuthSecrets secrets) =>
-        refusals.TryGetValue(ObjectCache<StoreCluster>.KeyOf(cluster), out var refusal)
+        refusals.TryGetValue(ObjectKey.Of(cluster), out var refusal)
         && refusal.Secrets == secrets
         && time.GetElapsedTime(refusal.At) < Patience;
 

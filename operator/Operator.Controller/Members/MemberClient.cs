@@ -4,7 +4,6 @@ using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Operator.Core;
 using Store.Protocol;
-using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
 
 namespace Operator.Controller;
@@ -15,8 +14,6 @@ namespace Operator.Controller;
 /// <param name="deadlines">False on virtual time: gRPC knows the machine's clock alone.</param>
 sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines = true) : IDisposable
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
-    static readonly TimeSpan ChangePatience = TimeSpan.FromSeconds(7);
     static readonly TimeSpan Unused = TimeSpan.FromMinutes(5);
 
     /// <summary>Of an answer: seven members have some KiB to say of themselves.</summary>
@@ -24,8 +21,6 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
 
     /// <summary>Of a member list, where each has a name and a few URLs.</summary>
     const int ListBytesMost = 32 << 10;
-
-    const int WordsMost = 200;
 
     sealed record Connection(GrpcChannel Channel)
     {
@@ -70,7 +65,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
                 : CertificateAuthority.Read(view.Secret(CertificateNames.Authority(view.Name, TlsSide.Client)))?.Bundle;
         var authorities = $"{OwnedSecret.Text(secret!, CertificateSecret.AuthorityEntry)}\n{more}";
         var made = MemberTrust.Fingerprint(shown.Pem, key, authorities);
-        var cluster = new ObjectKey(view.Namespace, view.Name);
+        var cluster = ObjectKey.Of(view.Cluster);
         if (trusts.TryGetValue(cluster, out var before) && before.IsMadeFrom(made))
             return before;
         var trust = MemberTrust.Of(shown.Pem, key, authorities);
@@ -79,60 +74,29 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
         return trust;
     }
 
-    /// <summary>What it says of itself, or what it says against whoever asks. Neither when it does not answer in time,
-    /// or answers nonsense: for the planner that is all the same.</summary>
-    /// <param name="token">Of a login; null without one.</param>
-    public async Task<(MemberReport? Report, string? Refusal)> ReportAsync(
+    public MemberSession Session(MemberEndpoint address, string? token, CancellationToken cancellation) =>
+        new(() => Channel(address), token, deadlines, cancellation);
+
+    public UserClient Users(MemberEndpoint address, string? token, CancellationToken cancellation) =>
+        new(Session(address, token, cancellation));
+
+    /// <summary>The member's status, or why it denies access. Neither after a timeout or an invalid response.</summary>
+    public Task<(MemberReport? Report, string? Refusal)> ReportAsync(
         MemberEndpoint address,
         string? token,
         CancellationToken cancellation
     )
     {
-        try
-        {
-            var status = await new Maintenance.MaintenanceClient(Channel(address)).StatusAsync(
-                new StatusRequest(),
-                Options(Patience, token, cancellation)
-            );
-            return (
-                new MemberReport(
-                    status.Header.MemberId,
-                    status.Header.ClusterId.ToString("x"),
-                    status.Leader,
-                    status.IsLearner,
-                    status.Version,
-                    Bounded(status.RaftIndex),
-                    Bounded(status.RaftAppliedIndex),
-                    Bounded(status.RaftTerm)
-                )
-                {
-                    Alarms = [.. status.Alarms.Select(Read)],
-                    Recovering = status.IsRecovering,
-                    Rebuilding = status.IsRebuilding,
-                    MemoryFull = status.IsMemoryFull,
-                    Revision = Math.Max(0, status.Header.Revision),
-                    LastLogTerm = Bounded(status.LastLogTerm),
-                    LastLogIndex = Bounded(status.LastLogIndex),
-                    LastWrite =
-                        status.LastWriteMs > 0
-                            ? DateTimeOffset.FromUnixTimeMilliseconds(status.LastWriteMs).UtcDateTime
-                            : null,
-                    DbBytes = Math.Max(0, status.DbSize),
-                    DbInUseBytes = Math.Max(0, status.DbSizeInUse),
-                    QuotaBytes = Math.Max(0, status.DbSizeQuota),
-                },
-                null
-            );
-        }
-        catch (Exception failure) when (!cancellation.IsCancellationRequested)
-        {
-            return (null, failure is RpcException refused && IsRefusal(refused) ? Words(refused) : null);
-        }
+        var member = Session(address, token, cancellation);
+        return member.TryAsync<(MemberReport?, string?)>(
+            async () => (Read(await member.Maintenance.StatusAsync(new StatusRequest(), member.Fast)), null),
+            error => (null, IsDenied(error) ? error.Detail : null)
+        );
     }
 
-    /// <summary>The member list; null when the member does not tell it.</summary>
-    /// <param name="linearizable">Whether a quorum has to vouch for it; else it is what the member last heard.</param>
-    public async Task<MemberList?> ListAsync(
+    /// <summary>The member list; null if the member does not return a plausible one.</summary>
+    /// <param name="linearizable">Whether a quorum must confirm it.</param>
+    public Task<MemberList?> ListAsync(
         MemberEndpoint address,
         string? token,
         string cluster,
@@ -140,109 +104,10 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
         CancellationToken cancellation
     )
     {
-        try
-        {
-            var list = await Cluster(address)
-                .MemberListAsync(
-                    new MemberListRequest { Linearizable = linearizable },
-                    Options(Patience, token, cancellation)
-                );
-            // No cluster has as many: who says so is a tenant's own program, and each would cost a pass its time.
-            if (list.Members.Count > MemberList.MaxMembers || list.CalculateSize() > ListBytesMost)
-                return null;
-            return new MemberList(
-                list.Header.ClusterId.ToString("x"),
-                [.. list.Members.Select(member => Read(cluster, member))]
-            );
-        }
-        catch (Exception) when (!cancellation.IsCancellationRequested)
-        {
-            return null;
-        }
+        var member = Session(address, token, cancellation);
+        var request = new MemberListRequest { Linearizable = linearizable };
+        return member.TryAsync(async () => Read(cluster, await member.Cluster.MemberListAsync(request, member.Fast)), _ => null);
     }
-
-    /// <returns>Null, or what the store says against it.</returns>
-    public Task<string?> AddLearnerAsync(
-        MemberEndpoint address,
-        string? token,
-        string peerUrl,
-        CancellationToken cancellation
-    ) =>
-        ChangeAsync(
-            async () =>
-                await Cluster(address)
-                    .MemberAddAsync(
-                        new MemberAddRequest { PeerURLs = { peerUrl }, IsLearner = true },
-                        Options(ChangePatience, token, cancellation)
-                    ),
-            cancellation
-        );
-
-    /// <inheritdoc cref="AddLearnerAsync"/>
-    public Task<string?> PromoteAsync(
-        MemberEndpoint address,
-        string? token,
-        ulong id,
-        CancellationToken cancellation
-    ) =>
-        ChangeAsync(
-            async () =>
-                await Cluster(address)
-                    .MemberPromoteAsync(
-                        new MemberPromoteRequest { ID = id },
-                        Options(ChangePatience, token, cancellation)
-                    ),
-            cancellation
-        );
-
-    /// <inheritdoc cref="AddLearnerAsync"/>
-    public Task<string?> RemoveAsync(MemberEndpoint address, string? token, ulong id, CancellationToken cancellation) =>
-        ChangeAsync(
-            async () =>
-                await Cluster(address)
-                    .MemberRemoveAsync(
-                        new MemberRemoveRequest { ID = id },
-                        Options(ChangePatience, token, cancellation)
-                    ),
-            cancellation
-        );
-
-    /// <summary>The leader itself must be asked.</summary>
-    /// <inheritdoc cref="AddLearnerAsync"/>
-    public Task<string?> MoveLeaderAsync(
-        MemberEndpoint leaderAddress,
-        string? token,
-        ulong to,
-        CancellationToken cancellation
-    ) =>
-        ChangeAsync(
-            async () =>
-                await new Maintenance.MaintenanceClient(Channel(leaderAddress)).MoveLeaderAsync(
-                    new MoveLeaderRequest { TargetID = to },
-                    Options(ChangePatience, token, cancellation)
-                ),
-            cancellation
-        );
-
-    /// <summary>For calls about users, with the options of a change.</summary>
-    public (Auth.AuthClient Client, CallOptions Options) Users(
-        MemberEndpoint address,
-        string? token,
-        CancellationToken cancellation
-    ) => (new Auth.AuthClient(Channel(address)), Options(ChangePatience, token, cancellation));
-
-    /// <summary>For questions about users that cost a member no time.</summary>
-    public (Auth.AuthClient Client, CallOptions Options) AskUsers(
-        MemberEndpoint address,
-        CancellationToken cancellation
-    ) => (new Auth.AuthClient(Channel(address)), Options(Patience, null, cancellation));
-
-    /// <summary>For what only our own store has.</summary>
-    public (Backup.BackupClient Client, CallOptions Options) Backups(
-        MemberEndpoint address,
-        string token,
-        CancellationToken cancellation
-    ) => (new Backup.BackupClient(Channel(address)), Options(Patience, token, cancellation));
 
     /// <summary>The StoreCluster is gone, and with it goes what was made from its Secrets.</summary>
     public void Forget(ObjectKey cluster)
@@ -261,31 +126,6 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
         foreach (var connection in connections.Values)
             connection.Channel.Dispose();
     }
-
-    /// <inheritdoc cref="AddLearnerAsync"/>
-    internal static async Task<string?> ChangeAsync(Func<Task> call, CancellationToken cancellation)
-    {
-        try
-        {
-            await call();
-            return null;
-        }
-        catch (Exception failure) when (!cancellation.IsCancellationRequested)
-        {
-            return failure is RpcException refused
-                ? $"{refused.StatusCode}: {Words(refused)}"
-                : $"the member's answer is of no use ({failure.GetType().Name})";
-        }
-    }
-
-    /// <summary>For status. Only a short line that the member itself sent is quoted, not a local transport
-    /// error.</summary>
-    static string Words(RpcException failure) =>
-        failure.Status is { DebugException: null, Detail: { Length: <= WordsMost } said } && !said.Any(char.IsControl)
-            ? said
-            : "the member's log says why";
-
-    Cluster.ClusterClient Cluster(MemberEndpoint address) => new(Channel(address));
 
     CallInvoker Channel(MemberEndpoint address)
     {
@@ -321,20 +161,36 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
             UsedAt = time.GetTimestamp(),
         };
 
-    CallOptions Options(TimeSpan patience, string? token, CancellationToken cancellation) =>
-        new(
-            token is null ? null : new Metadata { { "token", token } },
-            deadlines ? DateTime.UtcNow + patience : null,
-            cancellation
-        );
-
     /// <summary>A status has signed numbers, and a larger one would be negative there.</summary>
     static ulong Bounded(ulong told) => Math.Min(told, long.MaxValue);
 
     /// <summary>Who asked is not known, or not any more, or may not; a status request can be refused for nothing
     /// else.</summary>
-    static bool IsRefusal(RpcException failure) =>
-        failure.StatusCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument;
+    static bool IsDenied(MemberError error) =>
+ error.Code is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument;
+
+    static MemberReport Read(StatusResponse status) =>
+        new(status.Header.MemberId, status.Header.ClusterId.ToString("x"), status.Leader, status.IsLearner, status.Version,
+            Bounded(status.RaftIndex), Bounded(status.RaftAppliedIndex), Bounded(status.RaftTerm))
+        {
+            Alarms = [.. status.Alarms.Select(Read)],
+            Recovering = status.IsRecovering,
+            Rebuilding = status.IsRebuilding,
+            MemoryFull = status.IsMemoryFull,
+            Revision = Math.Max(0, status.Header.Revision),
+            LastLogTerm = Bounded(status.LastLogTerm),
+            LastLogIndex = Bounded(status.LastLogIndex),
+            LastWrite = status.LastWriteMs > 0 ? DateTime.UnixEpoch.AddMilliseconds(status.LastWriteMs) : null,
+            DbBytes = Math.Max(0, status.DbSize),
+            DbInUseBytes = Math.Max(0, status.DbSizeInUse),
+            QuotaBytes = Math.Max(0, status.DbSizeQuota),
+        };
+
+    /// <summary>Null for a list that is larger than any real cluster's: each entry would slow the reconcile.</summary>
+    static MemberList? Read(string cluster, MemberListResponse list) =>
+        list.Members.Count > Limits.MaxMembers || list.CalculateSize() > ListBytesMost
+            ? null
+            : new(list.Header.ClusterId.ToString("x"), [.. list.Members.Select(member => Read(cluster, member))]);
 
     static Alarm Read(AlarmMember alarm) =>
         new(alarm.Alarm == AlarmType.Corrupt ? Reason.Corrupt : Reason.NoSpace, alarm.MemberID);

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Operator.Core;
-using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
 
 namespace Operator.Controller;
@@ -13,8 +12,8 @@ sealed record Account(string User, string? Password, string Role)
     public override string ToString() => User;
 }
 
-/// <summary>The members' users, passwords and whether they count. Each change can be made twice.</summary>
-sealed class UserClient(MemberClient members)
+/// <summary>Manages users and authentication through one member. Every change is idempotent.</summary>
+sealed class UserClient(MemberSession member)
 {
     public const string Root = "root";
 
@@ -23,189 +22,84 @@ sealed class UserClient(MemberClient members)
         Unknown = "etcdserver: user name not found",
         NotGranted = "etcdserver: role is not granted to the user";
 
-    /// <summary>Whether authentication is on, as a quorum says; null when this member cannot say.</summary>
-    public async Task<bool?> IsEnabledAsync(MemberEndpoint address, CancellationToken cancellation)
+    /// <summary>Whether authentication is enabled, confirmed by a quorum; null if the member cannot tell.</summary>
+    public Task<bool?> IsEnabledAsync() =>
+        member.TryAsync<bool?>(async () => (await member.Auth.AuthStatusAsync(new(), member.Fast)).Enabled, _ => null);
+
+    /// <returns>A token, or whether the password is wrong. Neither if the member cannot tell: it is a learner, it has
+    /// no quorum, or authentication is disabled.</returns>
+    public Task<(string? Token, bool Denied)> AuthenticateAsync(string user, string password)
     {
-        var (client, options) = members.AskUsers(address, cancellation);
-        try
-        {
-            return (await client.AuthStatusAsync(new AuthStatusRequest(), options)).Enabled;
-        }
-        catch (Exception) when (!cancellation.IsCancellationRequested)
-        {
-            return null;
-        }
+        var request = new AuthenticateRequest { Name = user, Password = password };
+        return member.TryAsync<(string?, bool)>(
+            async () => ((await member.Auth.AuthenticateAsync(request, member.Slow)).Token, false),
+            error => (null, error.Code == StatusCode.InvalidArgument)
+        );
     }
 
-    /// <returns>A token, or whether the member says that the password is wrong; neither when it cannot say (a learner,
-    /// no quorum, authentication is off).</returns>
-    public async Task<(string? Token, bool Refused)> LogInAsync(
-        MemberEndpoint address,
-        string user,
-        string password,
-        CancellationToken cancellation
-    )
-    {
-        var (client, options) = members.Users(address, null, cancellation);
-        try
-        {
-            return (
-                (
-                    await client.AuthenticateAsync(
-                        new AuthenticateRequest { Name = user, Password = password },
-                        options
-                    )
-                ).Token,
-                false
-            );
-        }
-        catch (Exception failure) when (!cancellation.IsCancellationRequested)
-        {
-            return (null, failure is RpcException { StatusCode: StatusCode.InvalidArgument });
-        }
-    }
-
-    /// <summary>
-    /// Whether the member lets users with <see cref="SystemUser.BackupRole"/> take copies; null when it does not say.
-    /// </summary>
-    public async Task<bool?> KnowsBackupRoleAsync(MemberEndpoint address, string token, CancellationToken cancellation)
-    {
-        var (client, options) = members.Backups(address, token, cancellation);
-        try
-        {
-            return (await client.RoleAsync(new RoleRequest(), options)).Name == SystemUser.BackupRole;
-        }
-        catch (Exception failure) when (!cancellation.IsCancellationRequested)
-        {
-            return failure is RpcException { StatusCode: StatusCode.Unimplemented } ? false : null;
-        }
-    }
+    /// <summary>Whether the member supports <see cref="SystemUser.BackupRole"/>; null if it does not respond.</summary>
+    public Task<bool?> KnowsBackupRoleAsync() =>
+        member.TryAsync<bool?>(
+            async () => (await member.Backup.RoleAsync(new(), member.Fast)).Name == SystemUser.BackupRole,
+            error => error.Code == StatusCode.Unimplemented ? false : null
+        );
 
     /// <summary>Empty for a user that does not exist; null if the member does not respond.</summary>
-    public async Task<IReadOnlyList<string>?> RolesAsync(
-        MemberEndpoint address,
-        string token,
-        string user,
-        CancellationToken cancellation
-    )
-    {
-        var (client, options) = members.Users(address, token, cancellation);
-        try
-        {
-            return (await client.UserGetAsync(new AuthUserGetRequest { Name = user }, options)).Roles;
-        }
-        catch (Exception failure) when (!cancellation.IsCancellationRequested)
-        {
-            return failure is RpcException { Status.Detail: Unknown } ? [] : null;
-        }
-    }
+    public Task<IReadOnlyList<string>?> RolesAsync(string user) =>
+        member.TryAsync<IReadOnlyList<string>?>(
+            async () => (await member.Auth.UserGetAsync(new() { Name = user }, member.Slow)).Roles,
+            error => error.Detail == Unknown ? [] : null
+        );
 
     /// <summary>Ensures that the user exists with its password and role, and has the role root only if it
     /// should.</summary>
-    /// <returns>Null, or the store's error.</returns>
-    public Task<string?> KeepAsync(
-        MemberEndpoint address,
-        string? token,
-        Account account,
-        CancellationToken cancellation
-    ) =>
-        MemberClient.ChangeAsync(
-            async () =>
-            {
-                var (client, options) = members.Users(address, token, cancellation);
-                var (user, password, role) = account;
-                if (!await IgnoringAsync(Exists, client.UserAddAsync(Adding(account), options)) && password is not null)
-                    await client.UserChangePasswordAsync(new() { Name = user, Password = password }, options);
-                await client.UserGrantRoleAsync(new() { User = user, Role = role }, options);
-                if (role != SystemUser.RootRole)
-                    await IgnoringAsync(NotGranted, client.UserRevokeRoleAsync(RevokingRoot(user), options));
-            },
-            cancellation
-        );
+    public Task<ReconcileError?> EnsureAsync(Account account) =>
+        member.ChangeAsync(async () =>
+        {
+            var (client, options) = (member.Auth, member.Slow);
+            var (user, password, role) = account;
+            if (!await IgnoringAsync(Exists, client.UserAddAsync(Adding(account), options)) && password is not null)
+                await client.UserChangePasswordAsync(new() { Name = user, Password = password }, options);
+            await client.UserGrantRoleAsync(new() { User = user, Role = role }, options);
+            if (role != SystemUser.RootRole)
+                await IgnoringAsync(NotGranted, client.UserRevokeRoleAsync(RevokingRoot(user), options));
+        });
 
-    /// <inheritdoc cref="KeepAsync"/>
-    public Task<string?> SetPasswordAsync(
-        MemberEndpoint address,
-        string? token,
-        string user,
-        string password,
-        CancellationToken cancellation
-    ) =>
-        MemberClient.ChangeAsync(
-            async () =>
-            {
-                var (client, options) = members.Users(address, token, cancellation);
-                await client.UserChangePasswordAsync(
-                    new AuthUserChangePasswordRequest { Name = user, Password = password },
-                    options
-                );
-            },
-            cancellation
-        );
+    public Task<ReconcileError?> SetPasswordAsync(string user, string password) =>
+        member.ChangeAsync(async () => await member.Auth.UserChangePasswordAsync(new() { Name = user, Password = password }, member.Slow));
 
-    /// <inheritdoc cref="KeepAsync"/>
-    public Task<string?> DeleteAsync(
-        MemberEndpoint address,
-        string? token,
-        string user,
-        CancellationToken cancellation
-    ) =>
-        MemberClient.ChangeAsync(
-            async () =>
-            {
-                var (client, options) = members.Users(address, token, cancellation);
-                await IgnoringAsync(Unknown, client.UserDeleteAsync(new() { Name = user }, options));
-            },
-            cancellation
-        );
+    public Task<ReconcileError?> DeleteAsync(string user) =>
+        member.ChangeAsync(() => IgnoringAsync(Unknown, member.Auth.UserDeleteAsync(new() { Name = user }, member.Slow)));
 
     /// <summary>Enables authentication with these accounts recreated, and no other user in the role root.</summary>
     /// <remarks>Until the last call, any client can change users too. Each change advances the auth revision by one,
     /// so the store is told to enable authentication only at the revision that these changes alone lead to.</remarks>
-    /// <inheritdoc cref="KeepAsync"/>
-    public Task<string?> EnableAsync(
-        MemberEndpoint address,
-        IReadOnlyList<Account> accounts,
-        CancellationToken cancellation
-    ) =>
-        MemberClient.ChangeAsync(
-            async () =>
+    public Task<ReconcileError?> EnableAsync(IReadOnlyList<Account> accounts) =>
+        member.ChangeAsync(async () =>
+        {
+            var client = member.Auth;
+            var status = await client.AuthStatusAsync(new(), member.Slow);
+            if (status.Enabled)
+                return;
+            var revision = status.AuthRevision;
+            foreach (var user in (await client.UserListAsync(new(), member.Slow)).Users)
             {
-                var (client, options) = members.Users(address, null, cancellation);
-                var status = await client.AuthStatusAsync(new(), options);
-                if (status.Enabled)
-                    return;
-                var revision = status.AuthRevision;
-                foreach (var user in (await client.UserListAsync(new(), options)).Users)
-                {
-                    // A new deadline for each user: there may be thousands.
-                    (_, options) = members.Users(address, null, cancellation);
-                    var changed = accounts.Any(account => account.User == user)
-                        ? await IgnoringAsync(Unknown, client.UserDeleteAsync(new() { Name = user }, options))
-                        : await IgnoringAsync(NotGranted, client.UserRevokeRoleAsync(RevokingRoot(user), options));
-                    revision += changed ? 1u : 0u;
-                }
-                foreach (var account in accounts)
-                {
-                    await client.UserAddAsync(Adding(account), options);
-                    await client.UserGrantRoleAsync(new() { User = account.User, Role = account.Role }, options);
-                    revision += 2;
-                }
-                await client.AuthEnableAsync(new() { IfAuthRevision = revision }, options);
-            },
-            cancellation
-        );
+                var changed = accounts.Any(account => account.User == user)
+                    ? await IgnoringAsync(Unknown, client.UserDeleteAsync(new() { Name = user }, member.Slow))
+                    : await IgnoringAsync(NotGranted, client.UserRevokeRoleAsync(RevokingRoot(user), member.Slow));
+                revision += changed ? 1u : 0u;
+            }
+            foreach (var account in accounts)
+            {
+                await client.UserAddAsync(Adding(account), member.Slow);
+                await client.UserGrantRoleAsync(new() { User = account.User, Role = account.Role }, member.Slow);
+                revision += 2;
+            }
+            await client.AuthEnableAsync(new() { IfAuthRevision = revision }, member.Slow);
+        });
 
-    /// <inheritdoc cref="KeepAsync"/>
-    public Task<string?> DisableAsync(MemberEndpoint address, string? token, CancellationToken cancellation) =>
-        MemberClient.ChangeAsync(
-            async () =>
-            {
-                var (client, options) = members.Users(address, token, cancellation);
-                await client.AuthDisableAsync(new AuthDisableRequest(), options);
-            },
-            cancellation
-        );
+    public Task<ReconcileError?> DisableAsync() =>
+        member.ChangeAsync(async () => await member.Auth.AuthDisableAsync(new(), member.Slow));
 
     static AuthUserAddRequest Adding(Account account) =>
         new()

@@ -31,7 +31,7 @@ sealed class BackupMetrics(ObjectCache<StoreBackupSchedule> schedules)
             "Everything acknowledged before can be restored, by backups that were verified",
             cluster =>
                 Seconds1970(
-                    recoverable.TryGetValue(ObjectCache<StoreCluster>.KeyOf(cluster), out var until) ? until : null
+                    recoverable.TryGetValue(ObjectKey.Of(cluster), out var until) ? until : null
                 )
         );
         Gauge(

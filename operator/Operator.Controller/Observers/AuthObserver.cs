@@ -6,7 +6,7 @@ namespace Operator.Controller;
 /// <summary>
 /// Reads the Secrets with passwords of a cluster with authentication, logs in with them, and says how things stand.
 /// </summary>
-sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
+sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
 {
     public string? TokenOf(StoreCluster cluster) => tokens.Of(cluster)?.Token;
 
@@ -55,7 +55,7 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
         CancellationToken cancellation
     )
     {
-        tokens.Forget(ObjectCache<StoreCluster>.KeyOf(cluster));
+        tokens.Forget(ObjectKey.Of(cluster));
         if (tokens.WereRefused(cluster, secrets))
             return null;
         var (tried, wrong) = (0, 0);
@@ -73,7 +73,7 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
             var refusals = 0;
             foreach (var address in addresses)
             {
-                var (token, refused) = await users.LogInAsync(address, name, password, cancellation);
+                var (token, refused) = await members.Users(address, null, cancellation).AuthenticateAsync(name, password);
                 if (token is not null)
                 {
                     tokens.Keep(cluster, token, user, secrets.Operator.Uid);
@@ -105,7 +105,7 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
     {
         var cluster = view.Cluster;
         var answers = await Task.WhenAll(
-            asked.Select(async member => (member.Name, IsOn: await users.IsEnabledAsync(member.Address, cancellation)))
+            asked.Select(async member => (member.Name, IsOn: await members.Users(member.Address, null, cancellation).IsEnabledAsync()))
         );
         var auth = AuthObservation.Of(
             view,
@@ -135,7 +135,7 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
                 login is not null
                 && addresses is [var first, ..]
                 && MemberAuth.ClientUser(cluster) is { } client
-                && (await users.RolesAsync(first, login.Value.Token, client, cancellation))?.Contains(
+                && (await members.Users(first, login.Value.Token, cancellation).RolesAsync(client))?.Contains(
                     SystemUser.ReadWriteRole
                 ) == false,
             Agents = await ViewAgentsAsync(cluster, secrets.Agents, isOn ? believed : [], cancellation),
@@ -160,7 +160,7 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
             return access;
         var answers = await Task.WhenAll(
             asked.Select(async member =>
-                (member.Name, Knows: await users.KnowsBackupRoleAsync(member.Address, token, cancellation))
+                (member.Name, Knows: await members.Users(member.Address, token, cancellation).KnowsBackupRoleAsync())
             )
         );
         if (answers.All(answer => answer.Knows is null))
@@ -183,11 +183,10 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
         CancellationToken cancellation
     )
     {
-        foreach (var address in addresses)
-        {
-            var (token, refused) = await users.LogInAsync(address, SystemUser.Agents.User, password, cancellation);
+        var user = SystemUser.Agents.User;
+foreach (var address in addresses) { var (token, refused) = await members.Users(address, null, cancellation).AuthenticateAsync(user, password);
             if (token is not null)
-                return await users.RolesAsync(address, token, SystemUser.Agents.User, cancellation) is { } roles
+                return await members.Users(address, token, cancellation).RolesAsync(user) is { } roles
                     ? roles.Contains(SystemUser.BackupRole) && !roles.Contains(SystemUser.RootRole)
                     : null;
             if (refused)
@@ -214,11 +213,9 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
             return null;
         foreach (var address in addresses)
         {
-            var (token, refused) = await users.LogInAsync(address, UserClient.Root, password, cancellation);
-            if (token is not null)
-                return true;
-            if (refused)
-                return false;
+            var (token, refused) = await members.Users(address, null, cancellation).AuthenticateAsync(UserClient.Root, password);
+            if (token is not null || refused)
+ return !refused;
         }
 
         return null;
@@ -237,31 +234,4 @@ sealed class AuthObserver(KubeApi api, UserClient users, LoginTokens tokens)
 
     Task<ApiResult<V1Secret>> ReadAsync(StoreCluster cluster, string name, CancellationToken cancellation) =>
         api.GetAsync<V1Secret>(new ObjectKey(cluster.Metadata.NamespaceProperty, name), cancellation);
-}
-
-/// <param name="Root">Null when the spec names none.</param>
-sealed record AuthSecrets(RootSecret? Root, string? RootPassword, LoginSecret Operator, LoginSecret Agents)
-{
-    /// <summary>Those that were made for this StoreCluster, whether or not they have lost their owner.</summary>
-    public IEnumerable<V1Secret> Own => new[] { Operator.Secret, Agents.Secret }.OfType<V1Secret>();
-
-    /// <summary>Passwords go into no log.</summary>
-    public override string ToString() => $"{Root?.Version}, {Operator}, {Agents}";
-}
-
-/// <summary>The Secret of an <see cref="SystemUser"/>.</summary>
-/// <param name="Uid">Null when it does not exist.</param>
-/// <param name="Unread">Why it could not be read; null when it was, or does not exist.</param>
-sealed record LoginSecret(string? Uid, string? Password, string? Unread)
-{
-    public V1Secret? Secret { get; init; }
-
-    /// <summary>Whether the same can be tried with both: each pass reads an object of its own.</summary>
-    public bool Equals(LoginSecret? other) =>
-        other is not null && (Uid, Password, Unread) == (other.Uid, other.Password, other.Unread);
-
-    public override int GetHashCode() => HashCode.Combine(Uid, Password, Unread);
-
-    /// <inheritdoc cref="AuthSecrets.ToString"/>
-    public override string ToString() => Uid ?? "";
 }

@@ -23,7 +23,7 @@ sealed class CertificateObserver(KubeApi api)
     /// <summary>The view with what was read, or with why it could not be.</summary>
     public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
     {
-        var key = new ObjectKey(view.Namespace, view.Name);
+        var key = ObjectKey.Of(view.Cluster);
         var version = view.Cluster.Metadata.ResourceVersion;
         if (
             !current.TryGetValue(key, out var listed)
@@ -84,7 +84,7 @@ sealed class CertificateObserver(KubeApi api)
                 read.Add(secret);
         }
 
-        var known = Known(new ObjectKey(view.Namespace, view.Name), read);
+        var known = Known(ObjectKey.Of(view.Cluster), read);
         return await AddManagedAsync(
             view with
             {
@@ -107,7 +107,7 @@ sealed class CertificateObserver(KubeApi api)
                 { Status: HttpStatusCode.Forbidden } =>
                     $"the operator has no permission for Secrets in namespace {view.Namespace}; add the namespace to"
                         + $" the chart's value rbac.secretNamespaces ({error})",
-                { Reason: "Unreadable" or "TooLarge" } => error.Message,
+                { IsUnreadable: true } => error.Detail,
                 _ => throw new HttpRequestException($"{error}"),
             },
         };
@@ -144,7 +144,7 @@ sealed class CertificateObserver(KubeApi api)
             HttpStatusCode.Forbidden => (
                 Reason.CertManagerForbidden,
                 "the operator may not make certificates of cert-manager; set the chart's value"
-                    + $" rbac.certManager to true: {error.Message}"
+                    + $" rbac.certManager to true: {error.Detail}"
             ),
             _ => (Reason.CertManagerUnreadable, $"the Certificates cannot be read: {error}"),
         };

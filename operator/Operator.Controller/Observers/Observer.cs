@@ -26,7 +26,7 @@ sealed class Observer(
 
     public async Task<ClusterView> ObserveAsync(StoreCluster cluster, CancellationToken cancellation)
     {
-        var key = ObjectCache<StoreCluster>.KeyOf(cluster);
+        var key = ObjectKey.Of(cluster);
         var pods = caches.MembersPods(key);
         var (claims, unlabelled) = cluster.Status?.ClusterToken is null
             ? await ClaimsNowAsync(key, cancellation)
@@ -151,7 +151,7 @@ sealed class Observer(
         CancellationToken cancellation
     )
     {
-        var key = ObjectCache<StoreCluster>.KeyOf(cluster);
+        var key = ObjectKey.Of(cluster);
         var members = caches
             .StatefulSets.OwnedBy(key)
             .Select(set => set.Metadata.Name)

@@ -29,7 +29,7 @@ sealed class PodMonitorObserver(KubeApi api)
                             + " spec.monitoring.mode to None",
                     HttpStatusCode.Forbidden =>
                         "the operator may not make PodMonitors; set the chart's value rbac.podMonitors to"
-                            + $" true: {error.Message}",
+                            + $" true: {error.Detail}",
                     _ => $"the PodMonitor cannot be read: {error}",
                 },
             }

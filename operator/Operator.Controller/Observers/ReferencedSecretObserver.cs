@@ -44,7 +44,7 @@ sealed class ReferencedSecretObserver(KubeApi api)
     {
         if (view.Spec.Backup?.EncryptionKeySecret is not { Name: var name })
             return false;
-        var cluster = ObjectCache<StoreCluster>.KeyOf(view.Cluster);
+        var cluster = ObjectKey.Of(view.Cluster);
         if (
             keys.TryGetValue(cluster, out var seen)
             && seen.Name == name

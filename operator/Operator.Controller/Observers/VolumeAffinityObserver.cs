@@ -20,7 +20,7 @@ sealed class VolumeAffinityObserver(KubeApi api)
         CancellationToken cancellation
     )
     {
-        var key = new ObjectKey(view.Namespace, view.Name);
+        var key = ObjectKey.Of(view.Cluster);
         var (before, now) = (looks.GetValueOrDefault(key), new Dictionary<string, Look>(StringComparer.Ordinal));
         foreach (var claim in view.Claims.Where(claim => MemberLoss.NeedsNodeAffinity(view, claim)))
         {

@@ -17,7 +17,7 @@ sealed class WarningEventObserver(KubeApi api)
 
     public async Task<IReadOnlyList<WarningEvent>> OfAsync(ClusterView view, CancellationToken cancellation)
     {
-        var key = new ObjectKey(view.Namespace, view.Name);
+        var key = ObjectKey.Of(view.Cluster);
         var (before, now) = (waits.GetValueOrDefault(key), new Dictionary<string, Wait>(StringComparer.Ordinal));
         // After a restart, waiting before the first query would drop the cause from status and clear Stalled.
         var isResuming =

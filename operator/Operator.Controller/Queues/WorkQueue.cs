@@ -1,4 +1,5 @@
-using System.Diagnostics.CodeAnalysis;
+using Operator.Core;
+
 
 namespace Operator.Controller;
 
@@ -89,7 +90,7 @@ sealed class WorkQueue : IDisposable
         lock (gate)
             failures = this.failures[key] = this.failures.GetValueOrDefault(key) + 1;
         metrics.Retried();
-        AddAfter(key, BackOff.After(failures));
+        AddAfter(key, ExponentialBackoff.Delay(failures));
     }
 
     public void Forget(ObjectKey key)
@@ -166,19 +167,13 @@ sealed class WorkQueue : IDisposable
 
     void Rearm()
     {
-        if (!TryNext(out var due))
+        if (!delays.TryPeek(out _, out var due))
             return;
         var wait = TimeSpan.FromSeconds(
-            Math.Clamp((due.Value - time.GetTimestamp()) / (double)time.TimestampFrequency, 0, WaitSecondsMost)
+            Math.Clamp((due - time.GetTimestamp()) / (double)time.TimestampFrequency, 0, WaitSecondsMost)
         );
         // Rounded down, the timer would fire a hair too early, find nothing due, and arm itself with nothing, again and
         // again.
         timer.Change(wait + TimeSpan.FromTicks(1), Timeout.InfiniteTimeSpan);
-    }
-
-    bool TryNext([NotNullWhen(true)] out long? due)
-    {
-        due = delays.TryPeek(out _, out var next) ? next : null;
-        return due is not null;
     }
 }

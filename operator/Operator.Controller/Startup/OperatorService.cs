@@ -5,7 +5,7 @@ using Operator.Core;
 namespace Operator.Controller;
 
 /// <summary>The operator proper: caches from the start, work while it leads.</summary>
-sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime lifetime, ILogger<OperatorService> log)
+sealed partial class OperatorService(OperatorOptions options, IHostApplicationLifetime lifetime, ILogger<OperatorService> log)
     : BackgroundService
 {
     volatile Caches? caches;
@@ -22,7 +22,7 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
         {
             if (!await RunAsync(stoppingToken))
                 return;
-            Log.LeadershipLost(log);
+            LogLeadershipLost();
             Environment.ExitCode = 1;
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
@@ -31,7 +31,7 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
         }
         catch (Exception failure)
         {
-            Log.Broken(log, failure);
+            LogBroken(failure);
             Environment.ExitCode = 1;
         }
 
@@ -51,9 +51,7 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
         health = new WatchHealth(caches.Reflectors, () => api.SinceSuccess, time);
         var metrics = new ClusterMetrics(caches.Clusters, caches.Schedules);
         OperatorMetrics.Watch(metrics, caches.Reflectors, options.Workers);
-        Log.Starting(
-            log,
-            typeof(OperatorService).Assembly.GetName().Version!.ToString(3),
+        LogStarting(typeof(OperatorService).Assembly.GetName().Version!.ToString(3),
             options.WatchNamespaces.Count == 0 ? "all namespaces" : string.Join(", ", options.WatchNamespaces),
             options.DefaultImage
         );
@@ -66,7 +64,7 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
         try
         {
             await caches.Synced.WaitAsync(stopping);
-            Log.Synced(log);
+            LogSynced();
             var parts = new Parts(api, caches, queues, events, metrics, time);
             Task Lead(Fence fence) => LeadAsync(parts, fence);
             if (options.LeaderElect)
@@ -114,8 +112,9 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
     {
         var (api, caches, queues, events, metrics, time) = parts;
         using var members = new MemberClient(time, MemberConnection.Open);
-        var (users, tokens) = (new UserClient(members), new LoginTokens(time));
-        var (authentication, agents) = (new AuthObserver(api, users, tokens), new AgentClient(MemberConnection.Open));
+        var tokens = new LoginTokens(time);
+var statuses = new StatusClient(api, caches, fence);
+        var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(MemberConnection.Open));
         var fulls = new FullBackupRequester(api, members, agents, authentication, fence, time);
         var leadership = new NamespaceLeadership(
             api,
@@ -145,12 +144,12 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
                 api,
                 caches,
                 members,
-                new AuthExecutor(api, members, users, authentication, tokens),
+                authentication,
                 tokens,
                 events,
                 fence
             ),
-            new StatusWriter(api, caches.Clusters, fence, events, log),
+            new StatusWriter(statuses, events, log),
             new RevisionWriter(api, caches.Revisions, fence, events),
             tokens,
             events,
@@ -167,7 +166,7 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
                 fence.Lost
             ),
             new ReconcileLoop<StoreBackup>(queues.Backups, caches.Backups, time, log, notice).RunAsync(
-                Led(new StoreBackupController(api, caches, agents, fulls, fence, time)),
+                Led(new StoreBackupController(statuses, caches, agents, fulls, time)),
                 workers: 1,
                 fence.Lost
             ),
@@ -177,10 +176,25 @@ sealed class OperatorService(OperatorOptions options, IHostApplicationLifetime l
                 fence.Lost
             ),
             new ReconcileLoop<StoreRestore>(queues.Restores, caches.Restores, time, log, notice).RunAsync(
-                Led(new StoreRestoreController(api, caches, agents, fulls, fence, queues.Clusters.Add, events, time)),
+                Led(new StoreRestoreController(statuses, caches, agents, fulls, queues.Clusters.Add, events, time)),
                 workers: 1,
                 fence.Lost
             )
         );
     }
+
+    [LoggerMessage(LogLevel.Error, "leadership was lost; the process ends so that it starts afresh")]
+    partial void LogLeadershipLost();
+
+    [LoggerMessage(LogLevel.Critical, "the operator cannot go on, and its process ends so that it starts afresh")]
+    partial void LogBroken(Exception failure);
+
+    [LoggerMessage(
+        LogLevel.Information,
+        "store-operator {Version} starts, watching {Namespaces}, default image {Image}"
+    )]
+    partial void LogStarting(string version, string namespaces, string image);
+
+    [LoggerMessage(LogLevel.Information, "caches are in step with the API server")]
+    partial void LogSynced();
 }

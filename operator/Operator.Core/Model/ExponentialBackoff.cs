@@ -1,13 +1,19 @@
 namespace Operator.Core;
 
-/// <summary>Between two trials passes as much time as before the first of them: most errors pass at once. The longest
-/// pause is half a minute.</summary>
-static class ExponentialBackoff
+/// <summary>The delay between retries, which doubles with every failure.</summary>
+public static class ExponentialBackoff
 {
-    static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
+    /// <summary>It is short, because no watch reports a raised quota or a granted permission.</summary>
+    static readonly TimeSpan Max = TimeSpan.FromSeconds(30);
 
-    /// <param name="since">When it began.</param>
-    /// <param name="last">When it was last tried.</param>
-    public static bool IsOver(DateTime since, DateTime last, DateTime now) =>
-        now - last >= (last - since < Longest ? last - since : Longest);
+    /// <param name="failures">Consecutive failures, from 1.</param>
+    public static TimeSpan Delay(int failures, int firstMilliseconds = 5) =>
+        Capped(TimeSpan.FromMilliseconds(firstMilliseconds * Math.Pow(2, Math.Min(failures, 30) - 1)));
+
+    /// <summary>The same without a counter: a retry is due when the time since the first attempt has doubled.</summary>
+    /// <param name="since">The first attempt.</param>
+    /// <param name="last">The latest attempt.</param>
+    public static bool IsOver(DateTime since, DateTime last, DateTime now) => now - last >= Capped(last - since);
+
+    static TimeSpan Capped(TimeSpan delay) => delay < Max ? delay : Max;
 }

@@ -255,7 +255,7 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
         ControlPlane.UntilAsync(
             "the policy is in force",
             async () =>
-                $"{await api.TryCreateAsync(item, Stop)}" is var error
+                $"{await api.DryRunAsync(item, Stop)}" is var error
                 && (error.Contains("denied request") || error.Contains("violates PodSecurity"))
                     ? null
                     : error,
@@ -265,7 +265,7 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     static async Task AssertAsync<T>(KubeApi api, T item, string? rejected)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        var error = await api.TryCreateAsync(item, Stop);
+        var error = await api.DryRunAsync(item, Stop);
         Assert.True(
             rejected is null ? error is null : $"{error}".Contains(rejected, StringComparison.Ordinal),
             $"expected {rejected ?? "no error"}, got \"{error}\" for {KubernetesJson.Serialize(item)}"

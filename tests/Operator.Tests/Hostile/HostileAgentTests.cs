@@ -60,7 +60,7 @@ public sealed class HostileAgentTests
             await context.Response.WriteAsync("secret of the internal service");
         });
         await AskAsync(server);
-        var refused = await new AgentClient(DialTo(AddressOf(server))).AskForFullAsync(
+        var refused = await new AgentClient(DialTo(AddressOf(server))).RequestFullBackupAsync(
             new MemberEndpoint("10.0.0.1", Ports.Client, "orders-1", Tls: null),
             new MemberName("orders", 1),
             "",
@@ -68,7 +68,7 @@ public sealed class HostileAgentTests
             TestContext.Current.CancellationToken
         );
         Assert.False(followed);
-        Assert.DoesNotContain("secret", refused ?? "", StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", refused?.Message ?? "", StringComparison.Ordinal);
     }
 
     [Fact]

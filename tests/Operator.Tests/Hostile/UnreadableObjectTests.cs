@@ -169,7 +169,7 @@ public sealed class UnreadableObjectTests
             }
             """
         );
-        var store = new ObjectCache<StoreBackup>(backup => ObjectCache<StoreBackup>.KeyOf(backup));
+        var store = new ObjectCache<StoreBackup>(backup => ObjectKey.Of(backup));
         await RunUntilAsync(server, store, () => store.Count == 20);
         Assert.All(store.All, backup => Assert.InRange(KubernetesJson.Serialize(backup).Length, 1, 1000));
     }

@@ -75,18 +75,18 @@ public sealed class ExecutorTests
             }
         );
 
-    async Task<string?> ExecuteAsync(Step step)
+    async Task<ReconcileError?> ExecuteAsync(Step step)
     {
         var api = new KubeApi(new HttpClient(new SimulatedApi(table, new WriteLog())), new Uri("http://server/"), null);
         using var queues = new WorkQueues(time);
         using var members = new MemberClient(time, MemberConnection.Open);
         using var fence = Fence.Open(time, TestContext.Current.CancellationToken);
-        var (users, tokens) = (new UserClient(members), new LoginTokens(time));
+        var tokens = new LoginTokens(time);
         var executor = new Executor(
             api,
             new Caches(api, [], queues, time, NullLogger.Instance),
             members,
-            new AuthExecutor(api, members, users, new AuthObserver(api, users, tokens), tokens),
+            new AuthObserver(api, members, tokens),
             tokens,
             new EventRecorder(api, "test", time, NullLogger.Instance),
             fence

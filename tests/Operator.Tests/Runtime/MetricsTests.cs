@@ -130,7 +130,7 @@ public sealed class MetricsTests : IDisposable
         clusters.Upsert(world.Cluster());
         var metrics = new ClusterMetrics(clusters, schedules);
         metrics.Backups.RecoverableUntil(
-            ObjectCache<StoreCluster>.KeyOf(world.Cluster()),
+            ObjectKey.Of(world.Cluster()),
             world.View().RecoverableUntil
         );
         using var other = new Simulation();

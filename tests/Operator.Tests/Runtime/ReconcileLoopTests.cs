@@ -20,12 +20,12 @@ public sealed class ReconcileLoopTests
     {
         Result[] passes =
         [
-            Result.Fail("403 Forbidden: no"),
-            Result.Fail("403 Forbidden: no"),
-            Result.Fail("422 Invalid: no"),
+            Result.Fail(new TestError("403 Forbidden: no")),
+            Result.Fail(new TestError("403 Forbidden: no")),
+            Result.Fail(new TestError("422 Invalid: no")),
             Result.Done,
-            Result.Fail("422 Invalid: no"),
-            Result.Fail("told already") with
+            Result.Fail(new TestError("422 Invalid: no")),
+            Result.Fail(new TestError("told already")) with
             {
                 Logged = true,
             },

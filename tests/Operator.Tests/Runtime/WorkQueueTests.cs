@@ -1,3 +1,4 @@
+using Operator.Core;
 using Microsoft.Extensions.Time.Testing;
 using Operator.Controller;
 using Xunit;
@@ -76,7 +77,7 @@ public sealed class WorkQueueTests
         for (var failure = 1; failure <= 3; failure++)
         {
             queue.AddRateLimited(Key);
-            time.Advance(BackOff.After(failure) - TimeSpan.FromMilliseconds(1));
+            time.Advance(ExponentialBackoff.Delay(failure) - TimeSpan.FromMilliseconds(1));
             Assert.Equal(0, queue.Depth);
             time.Advance(TimeSpan.FromMilliseconds(2));
             Assert.Equal(1, queue.Depth);
@@ -97,5 +98,5 @@ public sealed class WorkQueueTests
     [InlineData(14, 30_000)]
     [InlineData(1000, 30_000)]
     public void Back_off_doubles_up_to_half_a_minute(int failures, double milliseconds) =>
-        Assert.Equal(milliseconds, BackOff.After(failures).TotalMilliseconds);
+        Assert.Equal(milliseconds, ExponentialBackoff.Delay(failures).TotalMilliseconds);
 }

@@ -95,17 +95,16 @@ sealed class SimulatedOperator : IDisposable
         fence = Fence.Open(time, CancellationToken.None);
         events = new EventRecorder(api, "simulated", time, log);
         notice = new FailureStatusWriter(api, fence, time);
-        var (users, tokens) = (new UserClient(members), new LoginTokens(time));
-        var (authentication, agents) = (new AuthObserver(api, users, tokens), new AgentClient(Dial));
+        var tokens = new LoginTokens(time);
+var statuses = new StatusClient(api, caches, fence);
+        var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(Dial));
         var fulls = new FullBackupRequester(api, members, agents, authentication, fence, time);
-        backups = new StoreBackupController(api, caches, agents, fulls, fence, time);
+        backups = new StoreBackupController(statuses, caches, agents, fulls, time);
         schedules = new StoreBackupScheduleController(api, caches, fence, events, time);
-        restores = new StoreRestoreController(
-            api,
+        restores = new StoreRestoreController(statuses,
             caches,
             agents,
             fulls,
-            fence,
             key => Schedule(due, key, time.GetUtcNow()),
             events,
             time
@@ -128,12 +127,12 @@ sealed class SimulatedOperator : IDisposable
                 api,
                 caches,
                 members,
-                new AuthExecutor(api, members, users, authentication, tokens),
+                authentication,
                 tokens,
                 events,
                 fence
             ),
-            new StatusWriter(api, caches.Clusters, fence, events, log),
+            new StatusWriter(statuses, events, log),
             new RevisionWriter(api, caches.Revisions, fence, events),
             tokens,
             events,
@@ -242,7 +241,7 @@ sealed class SimulatedOperator : IDisposable
                 Schedule(
                     due,
                     key,
-                    now + BackOff.After(failures[(typeof(T), key)] = failures.GetValueOrDefault((typeof(T), key)) + 1)
+                    now + ExponentialBackoff.Delay(failures[(typeof(T), key)] = failures.GetValueOrDefault((typeof(T), key)) + 1)
                 );
         }
     }
@@ -256,7 +255,7 @@ sealed class SimulatedOperator : IDisposable
         }
         catch (HttpRequestException failure)
         {
-            return Result.Fail(failure.Message);
+            return Result.Fail(new TestError(failure.Message));
         }
     }
 

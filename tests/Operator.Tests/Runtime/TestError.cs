@@ -1,0 +1,5 @@
+using Operator.Controller;
+
+namespace Operator.Tests;
+
+sealed record TestError(string Text) : ReconcileError(Text);
