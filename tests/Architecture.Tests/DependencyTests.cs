@@ -65,13 +65,7 @@ public sealed class DependencyTests
     [Fact]
     public void The_operators_core_knows_kubernetes_by_its_models_alone()
     {
-        string[] allowedPackages =
-        [
-            "KubernetesClient",
-            "YamlDotNet",
-            "Cronos",
-            "Microsoft.CodeAnalysis.BannedApiAnalyzers",
-        ];
+        string[] allowedPackages = ["KubernetesClient", "Cronos", "Microsoft.CodeAnalysis.BannedApiAnalyzers"];
         Assert.Empty(Repository.Projects["Operator.Core"].Packages.Except(allowedPackages));
     }
 

@@ -99,13 +99,13 @@ sealed partial class ReconcileLoop<T>(
         }
 
         var started = time.GetTimestamp();
-        OperatorMetrics.Started();
+        OperatorMetrics.ReconcileStarted();
         try
         {
             using var limit = new CancellationTokenSource(PassMost, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
             var result = await controller.ReconcileAsync(entity, either.Token);
-            OperatorMetrics.Finished(
+            OperatorMetrics.ReconcileFinished(
                 result switch
                 {
                     { Error: not null } => "error",
@@ -121,16 +121,18 @@ sealed partial class ReconcileLoop<T>(
         catch (Exception) when (cancellation.IsCancellationRequested)
         {
             // Not always an OperationCanceledException: gRPC has its own.
-            OperatorMetrics.Finished("requeue", time.GetElapsedTime(started));
+            OperatorMetrics.ReconcileFinished("requeue", time.GetElapsedTime(started));
         }
         catch (Exception failure)
         {
             // One object's bad luck must not take the others' worker with it.
             LogPassFailed(failure, key);
             if (failure is OperationCanceledException)
-                OperatorMetrics.BrokenOff();
+                OperatorMetrics.Timeouts.Increment(OperatorMetrics.ControllerName);
             var unexpected = failure is not (HttpRequestException or IOException or OperationCanceledException);
-            OperatorMetrics.Finished("error", time.GetElapsedTime(started), unexpected);
+            OperatorMetrics.ReconcileFinished("error", time.GetElapsedTime(started));
+            if (unexpected)
+                OperatorMetrics.Panics.Increment(OperatorMetrics.ControllerName);
             queue.AddRateLimited(key);
             if (unexpected)
                 await NoteAsync(

@@ -6,11 +6,7 @@ namespace Operator.Controller;
 
 /// <summary>Writes a status when it says something new, compared-and-swapped on the version that it was judged
 /// from.</summary>
-sealed partial class StatusWriter(
-    StatusClient statuses,
-    EventRecorder events,
-    ILogger log
-)
+sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, ILogger log)
 {
     /// <returns>Null, or how the pass ends when it could not be written.</returns>
     public async Task<Result?> WriteAsync(
@@ -21,10 +17,7 @@ sealed partial class StatusWriter(
     {
         if (KubernetesJson.Serialize(status) == KubernetesJson.Serialize(cluster.Status ?? new StoreClusterStatus()))
             return null;
-        if (
-            await statuses.WriteAsync(cluster with { Status = status }, cancellation) is
-            { } unwritten
-        )
+        if (await statuses.WriteAsync(cluster with { Status = status }, cancellation) is { } unwritten)
             return unwritten;
         Tell(cluster, status);
         return null;
@@ -41,7 +34,7 @@ sealed partial class StatusWriter(
             if (reason.Class != ReasonClass.NeedsAction || status.Members?.Any(one => one.Reason == reason) != true)
                 Tell(cluster, ready);
             if (reason == Reason.ClusterIdConflict)
-                OperatorMetrics.InvariantViolated(OperatorMetrics.OneIdentity);
+                OperatorMetrics.Violations.Increment(OperatorMetrics.OneIdentity);
         }
 
         if (Changed(cluster, status, ConditionTypes.Stalled) is { } stalled)
@@ -83,8 +76,5 @@ sealed partial class StatusWriter(
     static V1Condition? Before(StoreCluster cluster, string type) => Conditions.Find(cluster.Status?.Conditions, type);
 
     [LoggerMessage(LogLevel.Information, "{Cluster}: Ready={Status} {Reason}: {Message}")]
-    partial void LogReadyChanged(ObjectKey cluster,
-        string status,
-        string reason,
-        string message);
+    partial void LogReadyChanged(ObjectKey cluster, string status, string reason, string message);
 }

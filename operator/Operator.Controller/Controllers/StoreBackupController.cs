@@ -9,7 +9,6 @@ sealed class StoreBackupController(
     Caches caches,
     AgentClient agents,
     FullBackupRequester backups,
-    
     TimeProvider time
 ) : IReconciler<StoreBackup>
 {
@@ -36,11 +35,11 @@ sealed class StoreBackupController(
         var now = time.GetUtcNow().UtcDateTime;
         var run = BackupRun.Decide(entity, cluster, reports, now, refusals.GetValueOrDefault(own)?.Message);
         run = run with { Status = JobConditions.Report(entity, run.Status, now) };
-        if (run.Status != entity.Status &&
-                await statuses.WriteAsync(entity with { Status = run.Status }, cancellation) is
-                { } unwritten
-            )
-                return unwritten;
+        if (
+            run.Status != entity.Status
+            && await statuses.WriteAsync(entity with { Status = run.Status }, cancellation) is { } unwritten
+        )
+            return unwritten;
 
         if (run.Status.Ended)
             return Result.Done;

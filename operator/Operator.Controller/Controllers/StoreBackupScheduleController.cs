@@ -42,10 +42,7 @@ sealed class StoreBackupScheduleController(
             != KubernetesJson.Serialize(entity.Status ?? new StoreBackupScheduleStatus())
         )
         {
-            if (
-                await statuses.WriteAsync(entity with { Status = status }, cancellation) is
-                { } unwritten
-            )
+            if (await statuses.WriteAsync(entity with { Status = status }, cancellation) is { } unwritten)
                 return unwritten;
             foreach (var news in ScheduleEvent.Of(entity, status, mine))
                 events.Record(entity, news.Reason, news.Note);
@@ -63,7 +60,11 @@ sealed class StoreBackupScheduleController(
 
     /// <summary>One that exists is what was wanted: its name has the time in it. But somebody else may have made it,
     /// weeks ago.</summary>
-    async Task<ReconcileError?> CreateAsync(StoreBackupSchedule schedule, StoreBackup wanted, CancellationToken cancellation)
+    async Task<ReconcileError?> CreateAsync(
+        StoreBackupSchedule schedule,
+        StoreBackup wanted,
+        CancellationToken cancellation
+    )
     {
         fence.Require();
         var answer = await api.CreateAsync(wanted, cancellation);
@@ -80,11 +81,7 @@ sealed class StoreBackupScheduleController(
     async Task<ReconcileError?> DeleteAsync(StoreBackup old, CancellationToken cancellation)
     {
         fence.Require();
-        var error = await api.DeleteAsync<StoreBackup>(
-            ObjectKey.Of(old),
-            old.Metadata.Uid,
-            cancellation
-        );
+        var error = await api.DeleteAsync<StoreBackup>(ObjectKey.Of(old), old.Metadata.Uid, cancellation);
         if (error is { IsOutdated: false })
             return new WrappedError($"StoreBackup {old.Metadata.Name} could not be deleted", error);
         caches.Backups.Remove(old);

@@ -94,8 +94,7 @@ sealed partial class StoreClusterController(
         errors.TryRemove(key, out _);
         done.TryRemove(key, out _);
         refused.Forget(key);
-        metrics.RolledOut(key, ratio: null);
-        metrics.Backups.RecoverableUntil(key, until: null);
+        metrics.Forget(key);
         tokens.ForgetAll(key);
         observer.Forget(key);
         turns.Forget(key);
@@ -111,7 +110,7 @@ sealed partial class StoreClusterController(
     {
         var key = ObjectKey.Of(entity);
         var error = await executor.ExecuteAsync(view, step, cancellation);
-        OperatorMetrics.Stepped(step.GetType().Name, error is null);
+        OperatorMetrics.Steps.Increment(step.GetType().Name, error is null ? "success" : "error");
         if (error is null)
         {
             CertificateEvents.Tell(events, entity, step);
@@ -129,7 +128,7 @@ sealed partial class StoreClusterController(
 
             if (!again && step is Step.DeletePod deleted)
                 events.Normal(entity, "PodDeleted", $"pod {deleted.Pod} is deleted: {deleted.Why}");
-            return Result.After(again ? Waiting : Soon);
+            return again ? Result.After(Waiting) : Result.Soon;
         }
 
         var told = $"{rule}: {error}";
@@ -163,7 +162,7 @@ sealed partial class StoreClusterController(
     {
         var before = view.RefusedSteps[step.Identity()];
         var error = await executor.ExecuteAsync(view, step, cancellation);
-        OperatorMetrics.Stepped(step.GetType().Name, error is null);
+        OperatorMetrics.Steps.Increment(step.GetType().Name, error is null ? "success" : "error");
         if (error is null && before.Reason == Reason.ObjectRejected)
         {
             refused.Remove(key, step);
@@ -182,18 +181,21 @@ sealed partial class StoreClusterController(
     void Measure(ObjectKey key, Diagnosis diagnosis, Plan plan)
     {
         var pods = diagnosis.Members.Where(member => member.Pod is not null).ToList();
-        metrics.RolledOut(key, pods.Count == 0 ? null : (double)pods.Count(member => !member.Outdated) / pods.Count);
-        metrics.Backups.RecoverableUntil(key, diagnosis.View.RecoverableUntil);
+        double? updated = pods.Count == 0 ? null : (double)pods.Count(member => !member.Outdated) / pods.Count;
+        metrics.Record(key, updated, diagnosis.View.RecoverableUntil);
         if (plan.Blocked.Any(blocked => blocked.Reason == Reason.InvalidSpec))
-            OperatorMetrics.EndedForGood();
+            OperatorMetrics.TerminalErrors.Increment(OperatorMetrics.ControllerName);
     }
 
     static void Measure(OperationStatus? before, OperationStatus? now, DateTime at)
     {
         if (before is { StartedAt: { } began } && now is null)
-            OperatorMetrics.OperationFinished(before.Kind, at - began);
+        {
+            OperatorMetrics.Operations.Increment(before.Kind, "success");
+            OperatorMetrics.OperationTime.Record(at - began, before.Kind);
+        }
         if (before is null && now is not null)
-            OperatorMetrics.OperationStarted(now.Kind);
+            OperatorMetrics.Operations.Increment(now.Kind, "started");
     }
 
     Result Rest(ObjectKey key, Diagnosis diagnosis, Plan plan)

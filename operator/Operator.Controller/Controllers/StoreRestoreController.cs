@@ -11,7 +11,6 @@ sealed class StoreRestoreController(
     Caches caches,
     AgentClient agents,
     FullBackupRequester backups,
-    
     Action<ObjectKey> wake,
     EventRecorder events,
     TimeProvider time
@@ -30,10 +29,7 @@ sealed class StoreRestoreController(
             return Result.Done;
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
             return Result.After(VeleroRestoreGuard.LooksAgain);
-        var (own, key) = (
-            ObjectKey.Of(entity),
-            new ObjectKey(entity.Metadata.NamespaceProperty, entity.Spec.Cluster)
-        );
+        var (own, key) = (ObjectKey.Of(entity), new ObjectKey(entity.Metadata.NamespaceProperty, entity.Spec.Cluster));
         var pods = caches.MembersPods(key);
         var around = new RestoreContext(
             caches.Clusters.Get(key),
@@ -49,10 +45,7 @@ sealed class StoreRestoreController(
         run = run with { Status = JobConditions.Report(entity, run.Status, around.Cluster, now) };
         if (run.Status != entity.Status)
         {
-            if (
-                await statuses.WriteAsync(entity with { Status = run.Status }, cancellation) is
-                { } unwritten
-            )
+            if (await statuses.WriteAsync(entity with { Status = run.Status }, cancellation) is { } unwritten)
                 return unwritten;
             if (run.Status.Phase != entity.Status?.Phase)
                 Tell(around.Cluster, entity, run.Status);

@@ -1,11 +1,12 @@
 using System.Reflection;
 using System.Text.Json.Nodes;
+using Operator.Core;
 
-namespace Operator.Core;
+namespace Operator.Controller;
 
 /// <summary>Makes a CustomResourceDefinition from an entity class and its attributes: the same class always gives the
 /// same text.</summary>
-public static class CrdBuilder
+static class CrdBuilder
 {
     /// <summary>Carries a hash of the schema, so that an operator can tell an older CRD in the cluster from the one it
     /// was built with.</summary>

@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Core;
 
-namespace Operator.Core;
+namespace Operator.Controller;
 
 /// <summary>CEL rules for the parts of a pod that the operator depends on. Kubernetes validates everything else when
 /// the pod is created; <see cref="PodDryRun"/> asks it before a member is stopped.</summary>

@@ -3,8 +3,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using k8s.Models;
+using Operator.Core;
 
-namespace Operator.Core;
+namespace Operator.Controller;
 
 /// <summary>The structural schema of a class: type, description, default and limits of each property, in the order
 /// written.</summary>

@@ -1,85 +1,34 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using YamlDotNet.Core;
+using YamlDotNet.RepresentationModel;
 
-namespace Operator.Core;
+namespace Operator.Controller;
 
-/// <summary>Writes JSON as block YAML in the order given, so that generated files read well and differ only where their
-/// source does.</summary>
-public static class YamlText
+/// <summary>Writes JSON as block YAML in the given order, so that generated files have small diffs.</summary>
+static class YamlText
 {
     public static string Write(JsonNode node)
     {
-        var text = new StringBuilder();
-        Block(text, node, indent: 0);
-        return text.ToString();
+        using var text = new StringWriter();
+        var emitter = new Emitter(text, EmitterSettings.Default.WithIndentedSequences().WithNewLine("\n"));
+        new YamlStream(new YamlDocument(ToYaml(node))).Save(emitter, assignAnchors: false);
+        return text.ToString()[..^"...\n".Length];
     }
 
-    static void Block(StringBuilder text, JsonNode node, int indent)
-    {
-        if (node is JsonObject map)
+    static YamlNode ToYaml(JsonNode? node) =>
+        node switch
         {
-            foreach (var (key, value) in map)
-                Entry(text, new string(' ', indent) + Scalar(key) + ":", value, indent + 2);
-        }
-        else if (node is JsonArray list)
-        {
-            foreach (var item in list)
-                Item(text, item, indent);
-        }
-    }
-
-    static void Entry(StringBuilder text, string head, JsonNode? value, int indent)
-    {
-        text.Append(head);
-        if (value is JsonObject { Count: > 0 } or JsonArray { Count: > 0 })
-        {
-            text.Append('\n');
-            Block(text, value, indent);
-        }
-        else
-        {
-            text.Append(' ').Append(Leaf(value)).Append('\n');
-        }
-    }
-
-    /// <summary>"- " takes the place of the first two columns of the item's first line.</summary>
-    static void Item(StringBuilder text, JsonNode? item, int indent)
-    {
-        if (item is not (JsonObject { Count: > 0 } or JsonArray { Count: > 0 }))
-        {
-            text.Append(' ', indent).Append("- ").Append(Leaf(item)).Append('\n');
-            return;
-        }
-
-        var start = text.Length;
-        Block(text, item, indent + 2);
-        text[start + indent] = '-';
-    }
-
-    static string Leaf(JsonNode? value) =>
-        value switch
-        {
-            null => "null",
-            JsonObject => "{}",
-            JsonArray => "[]",
-            _ when value.GetValueKind() == JsonValueKind.String => Scalar(value.GetValue<string>()),
-            _ => value.ToJsonString(),
+            JsonObject map => new YamlMappingNode(
+                map.Select(field => KeyValuePair.Create<YamlNode, YamlNode>(Scalar(field.Key), ToYaml(field.Value)))
+            ),
+            JsonArray list => new YamlSequenceNode(list.Select(ToYaml)),
+            _ when node?.GetValueKind() == JsonValueKind.String => Scalar(node.GetValue<string>()),
+            _ => new YamlScalarNode(node?.ToJsonString() ?? "null") { Style = ScalarStyle.Plain },
         };
 
-    static string Scalar(string text) => IsPlain(text) ? text : $"\"{string.Concat(text.Select(Escaped))}\"";
-
-    /// <summary>A line break between quotes would be read as a space.</summary>
-    static string Escaped(char letter) =>
-        letter switch
-        {
-            '\\' or '"' => $"\\{letter}",
-            '\n' => "\\n",
-            '\r' => "\\r",
-            '\t' => "\\t",
-            _ when char.IsControl(letter) || letter is '\u2028' or '\u2029' => $"\\u{(int)letter:x4}",
-            _ => $"{letter}",
-        };
+    static YamlScalarNode Scalar(string text) =>
+        new(text) { Style = IsPlain(text) ? ScalarStyle.Plain : ScalarStyle.DoubleQuoted };
 
     /// <summary>Narrower than YAML's rule on purpose: what is not plainly a word or a sentence is quoted.</summary>
     static bool IsPlain(string text) =>

@@ -8,7 +8,11 @@ namespace Operator.Controller;
 /// differ from those that the step was decided from, the next pass finds out and sets things right.</summary>
 sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginTokens tokens)
 {
-    public async Task<ReconcileError?> ExecuteAsync(ObjectWriter writer, Step.Authentication step, CancellationToken cancellation)
+    public async Task<ReconcileError?> ExecuteAsync(
+        ObjectWriter writer,
+        Step.Authentication step,
+        CancellationToken cancellation
+    )
     {
         var view = writer.View;
         if (await IsStaleAsync(writer))
@@ -17,12 +21,18 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
         {
             var password = RandomNumberGenerator.GetHexString(32, lowercase: true);
             // The token stays: if the former Secret was lost, it is the only way to set the new password.
-            return await writer.CreateAsync(create.Login.Build(view.Cluster, password)) is { Conflict: false } error ? error : null;
+            return await writer.CreateAsync(create.Login.Build(view.Cluster, password)) is { Conflict: false } error
+                ? error
+                : null;
         }
 
         if (AddressOf(view) is not { } address)
             return new NoMemberAvailableError();
-        var users = members.Users(address, step is Step.EnableAuth ? null : observer.TokenOf(view.Cluster), cancellation);
+        var users = members.Users(
+            address,
+            step is Step.EnableAuth ? null : observer.TokenOf(view.Cluster),
+            cancellation
+        );
         return step switch
         {
             Step.DeleteLogin delete => ForgetToken(view, await users.DeleteAsync(delete.Login.User))
@@ -41,10 +51,16 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
             return ForgetToken(view, await users.SetPasswordAsync(own.User, password));
         if (secrets.RootPassword is not { } root)
             return new PasswordMissingError(UserClient.Root);
-        Account[] client = MemberAuth.ClientUser(view.Cluster) is { } user ? [new(user, Password: null, SystemUser.ReadWriteRole)] : [];
+        Account[] client = MemberAuth.ClientUser(view.Cluster) is { } user
+            ? [new(user, Password: null, SystemUser.ReadWriteRole)]
+            : [];
         return step switch
         {
-            Step.EnableAuth => await users.EnableAsync([new(UserClient.Root, root, SystemUser.RootRole), own, .. client]),
+            Step.EnableAuth => await users.EnableAsync([
+                new(UserClient.Root, root, SystemUser.RootRole),
+                own,
+                .. client,
+            ]),
             Step.GiveClientRole => await users.EnsureAsync(client.Single()),
             Step.GiveAgentsRole => secrets.Agents.Password is { } agents
                 ? await users.EnsureAsync(new(SystemUser.Agents.User, agents, SystemUser.BackupRole))

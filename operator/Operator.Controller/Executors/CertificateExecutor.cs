@@ -14,10 +14,16 @@ sealed class CertificateExecutor(ObjectWriter writer)
             Step.CreateCA { Version: null } ca => CreateCAAsync(CertificateSecretBuilder.Authority(view, ca)),
             Step.CreateCA ca => ApplyAsync(CertificateSecretBuilder.Authority(view, ca)),
             Step.IssueCertificate issue => ApplyAsync(CertificateSecretBuilder.Leaf(view, issue)),
-            Step.RefreshPod refresh => writer.PatchAsync<V1Pod>(refresh.Pod, Fields.Annotation(refresh.Uid, Annotations.Certificates, refresh.Contents)),
+            Step.RefreshPod refresh => writer.PatchAsync<V1Pod>(
+                refresh.Pod,
+                Fields.Annotation(refresh.Uid, Annotations.Certificates, refresh.Contents)
+            ),
             Step.OwnSecret own => writer.SetOwnedAsync<V1Secret>(own.Secret, own.Uid, own.Owned),
             Step.DeleteSecret delete => writer.DeleteAsync<V1Secret>(delete.Secret, delete.Uid),
-            Step.DeleteManagedCertificate delete => writer.DeleteAsync<ManagedCertificate>(delete.Certificate, delete.Uid),
+            Step.DeleteManagedCertificate delete => writer.DeleteAsync<ManagedCertificate>(
+                delete.Certificate,
+                delete.Uid
+            ),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 
@@ -41,7 +47,7 @@ sealed class CertificateExecutor(ObjectWriter writer)
         return own is null ? error : await writer.PatchAsync<V1Secret>(own.Name(), Fields.Labels(own, rendered));
     }
 
-    /// <summary>A Secret that was not observed may belong to another owner. A forced apply would take it over.</summary>
+    /// <summary>A Secret that was not observed may have another owner. A forced apply would take it over.</summary>
     async Task<(V1Secret? Own, ReconcileError? Error)> FindOwnAsync(V1Secret rendered)
     {
         var (live, error) = await writer.GetAsync<V1Secret>(rendered.Name());

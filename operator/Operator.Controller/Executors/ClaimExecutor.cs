@@ -11,7 +11,12 @@ sealed class ClaimExecutor(ObjectWriter writer)
         {
             Step.DeleteClaim delete => DeleteAsync(delete),
             Step.ResizeClaim resize => ResizeAsync(resize),
-            Step.ModifyClaim modify => PatchSpecAsync(modify.Claim, modify.Uid, "volumeAttributesClassName", modify.AttributesClass),
+            Step.ModifyClaim modify => PatchSpecAsync(
+                modify.Claim,
+                modify.Uid,
+                "volumeAttributesClassName",
+                modify.AttributesClass
+            ),
             Step.MarkClaim mark => MarkAsync(mark),
             Step.OwnClaim own => writer.SetOwnedAsync<V1PersistentVolumeClaim>(own.Claim, own.Uid, own.Owned),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
@@ -36,7 +41,8 @@ sealed class ClaimExecutor(ObjectWriter writer)
 
     async Task<ReconcileError?> ResizeAsync(Step.ResizeClaim resize)
     {
-        const string remedy = "where the StorageClass cannot grow volumes, set spec.storage.size back to what they have";
+        const string remedy =
+            "where the StorageClass cannot grow volumes, set spec.storage.size back to what they have";
         var resources = new Fields { ["requests"] = new Fields { ["storage"] = resize.Size.Text } };
         return await PatchSpecAsync(resize.Claim, resize.Uid, "resources", resources) is { } error
             ? new WrappedError($"volume claim {resize.Claim} cannot have {resize.Size}", error, remedy)
@@ -44,11 +50,14 @@ sealed class ClaimExecutor(ObjectWriter writer)
     }
 
     Task<ReconcileError?> PatchSpecAsync(string claim, string uid, string field, object? value) =>
-        writer.PatchAsync<V1PersistentVolumeClaim>(claim, new Fields
-        {
-            ["metadata"] = new Fields { ["uid"] = uid },
-            ["spec"] = new Fields { [field] = value },
-        });
+        writer.PatchAsync<V1PersistentVolumeClaim>(
+            claim,
+            new Fields
+            {
+                ["metadata"] = new Fields { ["uid"] = uid },
+                ["spec"] = new Fields { [field] = value },
+            }
+        );
 
     Task<ReconcileError?> MarkAsync(Step.MarkClaim mark)
     {

@@ -9,7 +9,11 @@ namespace Operator.Controller;
 sealed class DryRunExecutor(KubeApi api, Caches caches)
 {
     /// <summary>An operator that may not list quotas goes by the dry run alone.</summary>
-    public async Task<ReconcileError?> ExecuteAsync(ClusterView view, Step.TryPod attempt, CancellationToken cancellation)
+    public async Task<ReconcileError?> ExecuteAsync(
+        ClusterView view,
+        Step.TryPod attempt,
+        CancellationToken cancellation
+    )
     {
         var error = await api.DryRunAsync(attempt.Pod, cancellation);
         var quotas = await api.ListAsync<V1ResourceQuota>(view.Namespace, labels: null, fields: null, cancellation);
@@ -32,10 +36,17 @@ sealed class DryRunExecutor(KubeApi api, Caches caches)
         return null;
     }
 
-    public async Task<ReconcileError?> ExecuteAsync(ClusterView view, Step.TryVolume attempt, CancellationToken cancellation)
+    public async Task<ReconcileError?> ExecuteAsync(
+        ClusterView view,
+        Step.TryVolume attempt,
+        CancellationToken cancellation
+    )
     {
         if (await api.DryRunAsync(attempt.Claim, cancellation) is { } error)
-            return new WrappedError($"Kubernetes rejects the additional PVC {attempt.Claim.Name()}, so no member is stopped", error);
+            return new WrappedError(
+                $"Kubernetes rejects the additional PVC {attempt.Claim.Name()}, so no member is stopped",
+                error
+            );
         caches.AcceptedVolumes[ObjectKey.Of(view.Cluster)] = view.ObservedAt;
         return null;
     }

@@ -4,7 +4,15 @@ using Operator.Core;
 namespace Operator.Controller;
 
 /// <summary>Executes one step of a plan. Like all executors, it returns null on success.</summary>
-sealed class Executor(KubeApi api, Caches caches, MemberClient members, AuthObserver authentication, LoginTokens tokens, EventRecorder events, Fence fence)
+sealed class Executor(
+    KubeApi api,
+    Caches caches,
+    MemberClient members,
+    AuthObserver authentication,
+    LoginTokens tokens,
+    EventRecorder events,
+    Fence fence
+)
 {
     readonly DriftReporter drift = new(events);
     readonly MemberExecutor membership = new(members, tokens);

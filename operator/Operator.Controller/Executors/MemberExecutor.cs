@@ -5,7 +5,11 @@ namespace Operator.Controller;
 /// <summary>Changes the membership, or transfers the leadership.</summary>
 sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
 {
-    public async Task<ReconcileError?> ExecuteAsync(ClusterView view, Step.MemberChange step, CancellationToken cancellation)
+    public async Task<ReconcileError?> ExecuteAsync(
+        ClusterView view,
+        Step.MemberChange step,
+        CancellationToken cancellation
+    )
     {
         var address = step switch
         {
@@ -19,10 +23,17 @@ sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
         var member = members.Session(address, tokens.Of(view.Cluster)?.Token, cancellation);
         Func<Task> change = step switch
         {
-            Step.AddLearner add => async () => await member.Cluster.MemberAddAsync(new() { PeerURLs = { add.PeerUrl }, IsLearner = true }, member.Slow),
-            Step.Promote promote => async () => await member.Cluster.MemberPromoteAsync(new() { ID = promote.Id }, member.Slow),
-            Step.RemoveMember remove => async () => await member.Cluster.MemberRemoveAsync(new() { ID = remove.Id }, member.Slow),
-            Step.MoveLeader move => async () => await member.Maintenance.MoveLeaderAsync(new() { TargetID = move.ToId }, member.Slow),
+            Step.AddLearner add => async () =>
+                await member.Cluster.MemberAddAsync(
+                    new() { PeerURLs = { add.PeerUrl }, IsLearner = true },
+                    member.Slow
+                ),
+            Step.Promote promote => async () =>
+                await member.Cluster.MemberPromoteAsync(new() { ID = promote.Id }, member.Slow),
+            Step.RemoveMember remove => async () =>
+                await member.Cluster.MemberRemoveAsync(new() { ID = remove.Id }, member.Slow),
+            Step.MoveLeader move => async () =>
+                await member.Maintenance.MoveLeaderAsync(new() { TargetID = move.ToId }, member.Slow),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
         return await member.ChangeAsync(change);
@@ -30,7 +41,8 @@ sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
 
     /// <summary>Every member forwards a change to the leader. The subject of the change is the last choice.</summary>
     MemberEndpoint? AnyMember(ClusterView view, MemberName? subject) =>
-        view.Reports.Where(report => report.Value.Leader != 0)
+        view
+            .Reports.Where(report => report.Value.Leader != 0)
             .OrderBy(report => report.Key == subject)
             .ThenByDescending(report => report.Value.Leader == report.Value.MemberId)
             .ThenBy(report => report.Key.Number)

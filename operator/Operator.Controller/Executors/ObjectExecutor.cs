@@ -20,7 +20,10 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             Step.Apply { Object: PodMonitor monitor } => children.WriteAsync(monitor),
             Step.Apply { Object: ManagedCertificate certificate } => children.WriteAsync(certificate),
             Step.ScaleStatefulSet scale => children.ScaleAsync(scale),
-            Step.TellSwitchOver tell => writer.PatchAsync<V1Pod>(tell.Pod, Fields.Annotation(tell.Uid, Annotations.SwitchOver, tell.SwitchOver ? "true" : "false")),
+            Step.TellSwitchOver tell => writer.PatchAsync<V1Pod>(
+                tell.Pod,
+                Fields.Annotation(tell.Uid, Annotations.SwitchOver, tell.SwitchOver ? "true" : "false")
+            ),
             Step.Inherit { Kind: V1Secret.KubeKind } inherit => InheritAsync<V1Secret>(inherit),
             Step.Inherit { Kind: V1Pod.KubeKind } inherit => InheritAsync<V1Pod>(inherit),
             Step.Inherit inherit => InheritAsync<V1PersistentVolumeClaim>(inherit),
@@ -39,12 +42,16 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 
-    async Task<ReconcileError?> ApplyAsync(V1StatefulSet set) => await CheckClaimsAsync(set) ?? await children.WriteAsync(set);
+    async Task<ReconcileError?> ApplyAsync(V1StatefulSet set) =>
+        await CheckClaimsAsync(set) ?? await children.WriteAsync(set);
 
     /// <summary>A StatefulSet uses any PVC of the expected name, even one with another application's data.</summary>
     async Task<ReconcileError?> CheckClaimsAsync(V1StatefulSet set)
     {
-        if (caches.StatefulSets.Get(writer.Key(set.Name())) is not null || MemberName.Parse(view.Name, set.Name()) is not { } member)
+        if (
+            caches.StatefulSets.Get(writer.Key(set.Name())) is not null
+            || MemberName.Parse(view.Name, set.Name()) is not { } member
+        )
             return null;
         // The first member checks the PVCs of all. If its own were lost, it would bootstrap beside the others' data.
         var others = view is { Formed: false, Status.Restoration: null } ? view.Spec.Replicas : 0;
@@ -89,7 +96,8 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             ["resourceVersion"] = child.ResourceVersion(),
             ["ownerReferences"] = new[] { Labels.Owner(view.Cluster) },
         };
-        var error = await writer.CheckOwnerAsync() ?? await writer.PatchAsync<T>(child.Name(), new Fields { ["metadata"] = metadata });
+        var error = await writer.CheckOwnerAsync()
+            ?? await writer.PatchAsync<T>(child.Name(), new Fields { ["metadata"] = metadata });
         if (error is null)
             drift.Report(view, child.Kind, child.Name(), ["metadata.ownerReferences"]);
         return error;

@@ -24,14 +24,19 @@ sealed class ObjectWriter(KubeApi api, Caches caches, ClusterView view, Cancella
         where T : class, IKubernetesObject<V1ObjectMeta> => caches.Update(await api.ApplyAsync(rendered, cancellation));
 
     public async Task<ApiResult<T>> MergeAsync<T>(string name, Fields patch)
-        where T : class, IKubernetesObject<V1ObjectMeta> => caches.Update(await api.MergePatchAsync<T>(Key(name), patch, cancellation));
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
+        caches.Update(await api.MergePatchAsync<T>(Key(name), patch, cancellation));
 
     /// <param name="patch">Includes the observed UID or resource version, so that it cannot hit a successor.</param>
     public async Task<ReconcileError?> PatchAsync<T>(string name, Fields patch)
         where T : class, IKubernetesObject<V1ObjectMeta> => IgnoreOutdated((await MergeAsync<T>(name, patch)).Error);
 
-    public async Task<ReconcileError?> DeleteAsync<T>(string name, string uid, string? version = null, long? grace = null) =>
-        IgnoreOutdated(await api.DeleteAsync<T>(Key(name), uid, cancellation, version, grace));
+    public async Task<ReconcileError?> DeleteAsync<T>(
+        string name,
+        string uid,
+        string? version = null,
+        long? grace = null
+    ) => IgnoreOutdated(await api.DeleteAsync<T>(Key(name), uid, cancellation, version, grace));
 
     /// <summary>Whether it belongs to this cluster, even if its labels and its owner have been removed.</summary>
     public bool IsOurs<T>(T live, T rendered)

@@ -56,8 +56,7 @@ sealed class Caches
 
     public ObjectCache<StoreCluster> Clusters { get; } = new(cluster => ObjectKey.Of(cluster));
     public ObjectCache<StoreBackup> Backups { get; } = new(backup => ObjectKey.Of(backup));
-    public ObjectCache<StoreBackupSchedule> Schedules { get; } =
-        new(schedule => ObjectKey.Of(schedule));
+    public ObjectCache<StoreBackupSchedule> Schedules { get; } = new(schedule => ObjectKey.Of(schedule));
     public ObjectCache<StoreRestore> Restores { get; } = new(restore => ObjectKey.Of(restore));
     public ObjectCache<V1StatefulSet> StatefulSets { get; } = new(ByLabel);
     public ObjectCache<V1ControllerRevision> Revisions { get; } = new(ByLabel);
@@ -74,7 +73,20 @@ sealed class Caches
     public ApiResult<T> Update<T>(ApiResult<T> response)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        object[] all = [Clusters, Backups, Schedules, Restores, StatefulSets, Revisions, Pods, Claims, Services, Budgets, NetworkPolicies];
+        object[] all =
+        [
+            Clusters,
+            Backups,
+            Schedules,
+            Restores,
+            StatefulSets,
+            Revisions,
+            Pods,
+            Claims,
+            Services,
+            Budgets,
+            NetworkPolicies,
+        ];
         if (response.Value is { } item)
             all.OfType<ObjectCache<T>>().SingleOrDefault()?.Upsert(item);
         return response;

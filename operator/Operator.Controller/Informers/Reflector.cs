@@ -39,10 +39,11 @@ sealed partial class Reflector<T>(
 
     public TimeSpan Silence => time.GetElapsedTime(Interlocked.Read(ref lastSeen));
 
-    public int Count => store.Count;
-
     public async Task RunAsync(CancellationToken cancellation)
     {
+        OperatorMetrics.CachedObjects.Observe(() => store.Count, Kind);
+        OperatorMetrics.WatchSilence.Observe(() => Silence.TotalSeconds, Kind);
+        OperatorMetrics.LastWatchEvent.Observe(() => (time.GetUtcNow() - Silence).ToUnixTimeMilliseconds() / 1e3, Kind);
         string? version = null;
         while (!cancellation.IsCancellationRequested)
         {
@@ -80,7 +81,7 @@ sealed partial class Reflector<T>(
 
         var (items, version, unreadable) = answer.Value!;
         Refusal = null;
-        OperatorMetrics.Relisted(Kind);
+        OperatorMetrics.Relists.Increment(Kind);
         var gone = store.Replace(
             items,
             version,
@@ -191,7 +192,7 @@ sealed partial class Reflector<T>(
     /// <summary>Its status says the same, where it has one of ours.</summary>
     void Announce(Unreadable flaw)
     {
-        OperatorMetrics.Misread(Kind);
+        OperatorMetrics.UnreadableObjects.Increment(Kind);
         LogUnreadable(Kind, flaw.Key, flaw.Why);
         if (flaw.Cluster is { } owner)
             changed(owner);
@@ -200,7 +201,7 @@ sealed partial class Reflector<T>(
     void Announce(T item)
     {
         if (item is StoreCluster { Flaw: not null })
-            OperatorMetrics.Misread(Kind);
+            OperatorMetrics.UnreadableObjects.Increment(Kind);
         if (store.OwnerOf(item) is { } owner)
             changed(owner);
     }
@@ -239,6 +240,6 @@ interface IReflector
     string? Refusal { get; }
     Task Synced { get; }
     TimeSpan Silence { get; }
-    int Count { get; }
+
     Task RunAsync(CancellationToken cancellation);
 }

@@ -1,274 +1,235 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 
 namespace Operator.Controller;
 
-/// <summary>Every metric of the process. Names are full Prometheus names (the exporter adds nothing), and those that
-/// controller-runtime and client-go have too are spelled as they spell them, so that dashboards and alerts made for Go
-/// operators work.</summary>
+/// <summary>The metrics of the process, with their full Prometheus names. Those that controller-runtime and client-go
+/// also have are spelled the same, so that dashboards and alerts for Go operators work.</summary>
 static class OperatorMetrics
 {
     public const string Meter = "StoreOperator";
-
-    /// <summary>Of StoreClusters, which come and go: see <see cref="ClusterMetricsExporter"/>.</summary>
-    public const string ClusterMeter = "StoreOperator.Clusters";
-
     public const string ControllerName = "storecluster";
-    public const string OperationTime = "storeoperator_operation_duration_seconds";
 
-    static readonly Meter Source = new(Meter);
-    static readonly Meter ClusterSource = new(ClusterMeter);
-    static readonly ConcurrentDictionary<string, WorkQueue> Queues = new();
-    static readonly ConcurrentDictionary<string, bool> Leaders = new();
-    static readonly ConcurrentDictionary<string, IReflector> Reflectors = new();
-    static int activeWorkers;
-    static int workers;
-
-    static readonly Counter<long> Reconciles = Source.CreateCounter<long>(
-        "controller_runtime_reconcile_total",
-        null,
-        "Passes by result"
-    );
-    static readonly Counter<long> ReconcileErrors = Source.CreateCounter<long>(
-        "controller_runtime_reconcile_errors_total",
-        null,
-        "Passes that failed"
-    );
-    static readonly Counter<long> Panics = Source.CreateCounter<long>(
-        "controller_runtime_reconcile_panics_total",
-        null,
-        "Passes that ended in an unexpected exception"
-    );
-    static readonly Counter<long> TerminalErrors = Source.CreateCounter<long>(
-        "controller_runtime_terminal_reconcile_errors_total",
-        null,
-        "Passes that found what only a change of the spec mends"
-    );
-    static readonly Counter<long> Timeouts = Source.CreateCounter<long>(
-        "controller_runtime_reconcile_timeouts_total",
-        null,
-        "Passes that took too long and were broken off"
-    );
-    static readonly Histogram<double> ReconcileTime = Source.CreateHistogram<double>(
-        "controller_runtime_reconcile_time_seconds",
-        null,
-        "Length of a pass"
-    );
-    static readonly Counter<long> Requests = Source.CreateCounter<long>(
-        "rest_client_requests_total",
-        null,
-        "Requests to the API server"
-    );
-    static readonly Histogram<double> RequestTime = Source.CreateHistogram<double>(
-        "rest_client_request_duration_seconds",
-        null,
-        "Time until the response's headers"
-    );
-    static readonly Counter<long> Relists = Source.CreateCounter<long>(
-        "storeoperator_reflector_relists_total",
-        null,
-        "Full lists"
-    );
-    static readonly Counter<long> Misreadings = Source.CreateCounter<long>(
-        "storeoperator_unreadable_objects_total",
-        null,
-        "Objects that could not be read, or not as a whole, each time that one was told of"
-    );
-    static readonly Counter<long> Steps = Source.CreateCounter<long>(
-        "storeoperator_steps_total",
-        null,
-        "Steps carried out, by kind and result"
-    );
-
-    static readonly Counter<long> Operations = Source.CreateCounter<long>(
-        "storeoperator_operation_total",
-        null,
-        "Operations of all clusters that were begun (started) and brought to their end (success), by kind and result"
-    );
-    static readonly Histogram<double> OperationTimes = Source.CreateHistogram<double>(
-        OperationTime,
-        null,
-        "From the journal's entry to the operation's end"
-    );
-    static readonly Counter<long> Violations = Source.CreateCounter<long>(
-        "storeoperator_invariant_violations_total",
-        null,
-        "What must never be seen or done; always 0"
-    );
-
-    public static readonly Counter<long> QueueAdds = Source.CreateCounter<long>(
-        "workqueue_adds_total",
-        null,
-        "Keys added"
-    );
-    public static readonly Counter<long> QueueRetries = Source.CreateCounter<long>(
-        "workqueue_retries_total",
-        null,
-        "Keys added again after a failure"
-    );
-    public static readonly Histogram<double> QueueTime = Source.CreateHistogram<double>(
-        "workqueue_queue_duration_seconds",
-        null,
-        "Time in the queue"
-    );
-    public static readonly Histogram<double> QueueWork = Source.CreateHistogram<double>(
-        "workqueue_work_duration_seconds",
-        null,
-        "Time being worked on"
-    );
-
-    public static readonly double[] SecondsBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
-
-    /// <summary>An invariant: no member reports another cluster id than the one that was formed here.</summary>
+    /// <summary>The invariant that every member reports the cluster ID that was bootstrapped.</summary>
     public const string OneIdentity = "one_identity";
 
-    /// <summary>Of operations: a learner catches up for as long as its data takes.</summary>
-    public static readonly double[] OperationBuckets = [1, 2.5, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600];
+    public static readonly string Version = typeof(OperatorMetrics).Assembly.GetName().Version!.ToString(3);
+
+    static readonly Meter Source = new(Meter);
+    static readonly double[] Seconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
+    static readonly double[] Minutes = [1, 2.5, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600];
+    static int activeWorkers;
+
+    public static readonly CounterVec Reconciles = new(
+        Source,
+        "controller_runtime_reconcile_total",
+        "Reconciles by result",
+        "controller",
+        "result"
+    );
+    public static readonly CounterVec ReconcileErrors = new(
+        Source,
+        "controller_runtime_reconcile_errors_total",
+        "Reconciles that failed",
+        "controller"
+    );
+    public static readonly CounterVec Panics = new(
+        Source,
+        "controller_runtime_reconcile_panics_total",
+        "Reconciles that threw an unexpected exception",
+        "controller"
+    );
+    public static readonly CounterVec TerminalErrors = new(
+        Source,
+        "controller_runtime_terminal_reconcile_errors_total",
+        "Reconciles that found an invalid spec",
+        "controller"
+    );
+    public static readonly CounterVec Timeouts = new(
+        Source,
+        "controller_runtime_reconcile_timeouts_total",
+        "Reconciles that timed out",
+        "controller"
+    );
+    public static readonly HistogramVec ReconcileTime = new(
+        Source,
+        "controller_runtime_reconcile_time_seconds",
+        "Duration of a reconcile",
+        Seconds,
+        "controller"
+    );
+    public static readonly GaugeVec ActiveWorkers = new(
+        Source,
+        "controller_runtime_active_workers",
+        "Reconciles in progress",
+        "controller"
+    );
+    public static readonly GaugeVec MaxWorkers = new(
+        Source,
+        "controller_runtime_max_concurrent_reconciles",
+        "Maximum concurrent reconciles",
+        "controller"
+    );
+
+    public static readonly CounterVec QueueAdds = new(
+        Source,
+        "workqueue_adds_total",
+        "Keys added",
+        "name",
+        "controller"
+    );
+    public static readonly CounterVec QueueRetries = new(
+        Source,
+        "workqueue_retries_total",
+        "Keys requeued after a failure",
+        "name",
+        "controller"
+    );
+    public static readonly HistogramVec QueueTime = new(
+        Source,
+        "workqueue_queue_duration_seconds",
+        "Time in the queue",
+        Seconds,
+        "name",
+        "controller"
+    );
+    public static readonly HistogramVec QueueWork = new(
+        Source,
+        "workqueue_work_duration_seconds",
+        "Processing time of a key",
+        Seconds,
+        "name",
+        "controller"
+    );
+    public static readonly GaugeVec QueueDepth = new(
+        Source,
+        "workqueue_depth",
+        "Keys that wait for a worker",
+        "name",
+        "controller"
+    );
+    public static readonly GaugeVec QueueUnfinished = new(
+        Source,
+        "workqueue_unfinished_work_seconds",
+        "Total running time of the reconciles in progress",
+        "name",
+        "controller"
+    );
+    public static readonly GaugeVec QueueLongest = new(
+        Source,
+        "workqueue_longest_running_processor_seconds",
+        "Running time of the oldest reconcile in progress",
+        "name",
+        "controller"
+    );
+
+    public static readonly CounterVec Requests = new(
+        Source,
+        "rest_client_requests_total",
+        "Requests to the API server",
+        "code",
+        "method",
+        "host"
+    );
+    public static readonly HistogramVec RequestTime = new(
+        Source,
+        "rest_client_request_duration_seconds",
+        "Time until the response headers arrive",
+        Seconds,
+        "verb",
+        "host"
+    );
+    public static readonly GaugeVec Leader = new(
+        Source,
+        "leader_election_master_status",
+        "1 on the process that holds the Lease",
+        "name"
+    );
+
+    public static readonly CounterVec Relists = new(
+        Source,
+        "storeoperator_reflector_relists_total",
+        "Full lists",
+        "kind"
+    );
+    public static readonly CounterVec UnreadableObjects = new(
+        Source,
+        "storeoperator_unreadable_objects_total",
+        "Received objects that could not be decoded completely",
+        "kind"
+    );
+    public static readonly GaugeVec WatchSilence = new(
+        Source,
+        "storeoperator_reflector_silence_seconds",
+        "Time since the last watch event",
+        "kind"
+    );
+    public static readonly GaugeVec LastWatchEvent = new(
+        Source,
+        "storeoperator_reflector_last_event_timestamp_seconds",
+        "Time of the last watch event",
+        "kind"
+    );
+    public static readonly GaugeVec CachedObjects = new(
+        Source,
+        "storeoperator_reflector_items",
+        "Objects in the cache",
+        "kind"
+    );
+
+    public static readonly CounterVec Steps = new(
+        Source,
+        "storeoperator_steps_total",
+        "Executed steps, by kind and result",
+        "step",
+        "result"
+    );
+    public static readonly CounterVec Operations = new(
+        Source,
+        "storeoperator_operation_total",
+        "Membership operations that started or succeeded, by kind and result",
+        "operation",
+        "result"
+    );
+    public static readonly HistogramVec OperationTime = new(
+        Source,
+        "storeoperator_operation_duration_seconds",
+        "Duration of a membership operation",
+        Minutes,
+        "operation"
+    );
+    public static readonly CounterVec Violations = new(
+        Source,
+        "storeoperator_invariant_violations_total",
+        "Violated safety invariants; always 0",
+        "invariant"
+    );
+    public static readonly GaugeVec BuildInfo = new(
+        Source,
+        "storeoperator_build_info",
+        "1, with the version of the operator",
+        "version"
+    );
 
     static OperatorMetrics()
     {
-        // A counter that has counted nothing yet is not exported, and a rate over what begins with 1 is 0.
-        Panics.Add(0, Controller());
-        TerminalErrors.Add(0, Controller());
-        Timeouts.Add(0, Controller());
-        Violations.Add(0, Tag("invariant", OneIdentity));
-        Misreadings.Add(0, Tag("kind", "StoreCluster"));
-        Source.CreateObservableGauge(
-            "controller_runtime_active_workers",
-            () => One(Volatile.Read(ref activeWorkers), Controller()),
-            null,
-            "Passes that run now"
-        );
-        Source.CreateObservableGauge(
-            "controller_runtime_max_concurrent_reconciles",
-            () => One(Volatile.Read(ref workers), Controller()),
-            null,
-            "Passes that may run at once"
-        );
-        Source.CreateObservableGauge(
-            "workqueue_depth",
-            () => Queues.Select(queue => new Measurement<long>(queue.Value.Depth, Queue(queue.Key))),
-            null,
-            "Keys that are ready and not yet taken"
-        );
-        Source.CreateObservableGauge(
-            "workqueue_unfinished_work_seconds",
-            () =>
-                Queues.Select(queue => new Measurement<double>(queue.Value.Unfinished().SumSeconds, Queue(queue.Key))),
-            null,
-            "How long all passes that run now have been running, added up"
-        );
-        Source.CreateObservableGauge(
-            "workqueue_longest_running_processor_seconds",
-            () =>
-                Queues.Select(queue => new Measurement<double>(
-                    queue.Value.Unfinished().LongestSeconds,
-                    Queue(queue.Key)
-                )),
-            null,
-            "How long the longest pass that runs now has been running"
-        );
-        Source.CreateObservableGauge(
-            "leader_election_master_status",
-            () => Leaders.Select(lease => new Measurement<long>(lease.Value ? 1 : 0, Tag("name", lease.Key))),
-            null,
-            "1 on the process that holds the lease"
-        );
-        Source.CreateObservableGauge(
-            "storeoperator_reflector_silence_seconds",
-            () =>
-                Reflectors.Select(pair => new Measurement<double>(
-                    pair.Value.Silence.TotalSeconds,
-                    Tag("kind", pair.Key)
-                )),
-            null,
-            "Time since a watch last told something"
-        );
-        Source.CreateObservableGauge(
-            "storeoperator_reflector_last_event_timestamp_seconds",
-            () =>
-                Reflectors.Select(pair => new Measurement<double>(
-                    Math.Round((DateTimeOffset.UtcNow - pair.Value.Silence).ToUnixTimeMilliseconds() / 1000.0, 1),
-                    Tag("kind", pair.Key)
-                )),
-            null,
-            "When a watch last told something"
-        );
-        Source.CreateObservableGauge(
-            "storeoperator_reflector_items",
-            () => Reflectors.Select(pair => new Measurement<long>(pair.Value.Count, Tag("kind", pair.Key))),
-            null,
-            "Objects in memory"
-        );
-        Source.CreateObservableGauge(
-            "storeoperator_build_info",
-            () => One(1, Tag("version", typeof(OperatorMetrics).Assembly.GetName().Version!.ToString(3))),
-            null,
-            "1, with the version of the operator"
-        );
+        Panics.Initialize(ControllerName);
+        TerminalErrors.Initialize(ControllerName);
+        Timeouts.Initialize(ControllerName);
+        Violations.Initialize(OneIdentity);
+        UnreadableObjects.Initialize("StoreCluster");
+        ActiveWorkers.Observe(() => Volatile.Read(ref activeWorkers), ControllerName);
+        BuildInfo.Observe(() => 1, Version);
     }
 
-    public static void Watch(string name, WorkQueue queue) => Queues[name] = queue;
-
-    /// <summary>For the operator that is this process.</summary>
-    public static void Watch(ClusterMetrics clusters, IEnumerable<IReflector> reflectors, int workers)
-    {
-        clusters.Export(ClusterSource);
-        OperatorMetrics.workers = workers;
-        foreach (var reflector in reflectors)
-            Reflectors[reflector.Kind] = reflector;
-    }
-
-    public static void Leading(string lease, bool leading) => Leaders[lease] = leading;
-
-    public static void Relisted(string kind) => Relists.Add(1, Tag("kind", kind));
-
-    public static void Misread(string kind) => Misreadings.Add(1, Tag("kind", kind));
-
-    public static void Stepped(string step, bool succeeded) =>
-        Steps.Add(1, Tag("step", step), Tag("result", succeeded ? "success" : "error"));
-
-    public static void OperationStarted(string operation) =>
-        Operations.Add(1, Tag("operation", operation), Tag("result", "started"));
-
-    public static void OperationFinished(string operation, TimeSpan took)
-    {
-        Operations.Add(1, Tag("operation", operation), Tag("result", "success"));
-        OperationTimes.Record(took.TotalSeconds, Tag("operation", operation));
-    }
-
-    public static void InvariantViolated(string invariant) => Violations.Add(1, Tag("invariant", invariant));
-
-    public static void Requested(string code, string method, string host, TimeSpan took)
-    {
-        Requests.Add(1, Tag("code", code), Tag("method", method), Tag("host", host));
-        RequestTime.Record(took.TotalSeconds, Tag("verb", method), Tag("host", host));
-    }
-
-    public static void Started() => Interlocked.Increment(ref activeWorkers);
-
-    /// <summary>The spec is one that no further pass mends.</summary>
-    public static void EndedForGood() => TerminalErrors.Add(1, Controller());
-
-    public static void BrokenOff() => Timeouts.Add(1, Controller());
+    public static void ReconcileStarted() => Interlocked.Increment(ref activeWorkers);
 
     /// <param name="result">success, error, requeue or requeue_after.</param>
-    public static void Finished(string result, TimeSpan took, bool unexpected = false)
+    public static void ReconcileFinished(string result, TimeSpan duration)
     {
         Interlocked.Decrement(ref activeWorkers);
-        Reconciles.Add(1, Controller(), Tag("result", result));
-        ReconcileTime.Record(took.TotalSeconds, Controller());
+        Reconciles.Increment(ControllerName, result);
+        ReconcileTime.Record(duration, ControllerName);
         if (result == "error")
-            ReconcileErrors.Add(1, Controller());
-        if (unexpected)
-            Panics.Add(1, Controller());
+            ReconcileErrors.Increment(ControllerName);
     }
-
-    static Measurement<long>[] One(long value, KeyValuePair<string, object?> tag) => [new(value, tag)];
-
-    static KeyValuePair<string, object?> Controller() => Tag("controller", ControllerName);
-
-    static KeyValuePair<string, object?>[] Queue(string name) => [Tag("name", name), Tag("controller", name)];
-
-    static KeyValuePair<string, object?> Tag(string name, object? value) => new(name, value);
 }

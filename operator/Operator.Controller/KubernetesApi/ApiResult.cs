@@ -17,7 +17,7 @@ sealed record ApiError(HttpStatusCode Status, string Reason, string Detail)
     /// <summary>Another writer was first, or the object to create exists.</summary>
     public bool Conflict => Status == HttpStatusCode.Conflict;
 
-    /// <summary>The object changed or disappeared after it was observed. The next reconcile observes it again.</summary>
+    /// <summary>The object changed or disappeared after it was observed. The next reconcile sees that.</summary>
     public bool IsOutdated => NotFound || Conflict;
 
     /// <summary>The resource version has been compacted, so a new list is needed.</summary>

@@ -9,7 +9,10 @@ sealed class Fields(IEnumerable<KeyValuePair<string, object?>>? fields = null)
 {
     /// <summary>Sets one field of the metadata, provided that the object still has this UID.</summary>
     public static Fields Metadata(string uid, string field, object? value) =>
-        new() { ["metadata"] = new Fields { ["uid"] = uid, [field] = value } };
+        new()
+        {
+            ["metadata"] = new Fields { ["uid"] = uid, [field] = value },
+        };
 
     /// <summary>Gives the live object the labels of the rendered one.</summary>
     public static Fields Labels(IMetadata<V1ObjectMeta> live, IMetadata<V1ObjectMeta> rendered) =>

@@ -124,14 +124,9 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
 
     public Task<ApiResult<T>> CreateAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta> =>
-        SendAsync<T>(
-            HttpMethod.Post,
-            ResourceKind.Of<T>().Path(value.Namespace()),
-            Json(value),
-            cancellation
-        );
+        SendAsync<T>(HttpMethod.Post, ResourceKind.Of<T>().Path(value.Namespace()), Json(value), cancellation);
 
-    /// <summary>A server-side dry run of a create. An existing object of that name does not count as an error.</summary>
+    /// <summary>A server-side dry run of a create. An existing object of that name is not an error.</summary>
     public async Task<ApiError?> DryRunAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
@@ -143,12 +138,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     /// <summary>Compare-and-swap on the resource version that the value carries.</summary>
     public Task<ApiResult<T>> ReplaceAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta> =>
-        SendAsync<T>(
-            HttpMethod.Put,
-            PathOf<T>(ObjectKey.Of(value)),
-            Json(value),
-            cancellation
-        );
+        SendAsync<T>(HttpMethod.Put, PathOf<T>(ObjectKey.Of(value)), Json(value), cancellation);
 
     /// <summary>Replaces the whole status, as a compare-and-swap on the resource version of the value.</summary>
     /// <remarks>The request is a JSON patch that contains nothing but the status, so the operator cannot become the
@@ -181,8 +171,13 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     /// <summary>Server-side apply: the value holds exactly the fields that this operator owns; those it no longer holds
     /// are removed.</summary>
     public Task<ApiResult<T>> ApplyAsync<T>(T value, CancellationToken cancellation)
-        where T : class, IKubernetesObject<V1ObjectMeta>
-    => SendAsync<T>(HttpMethod.Patch, PathOf<T>(ObjectKey.Of(value)) + $"?fieldManager={Names.FieldManager}&force=true", Json(value, "application/apply-patch+yaml"), cancellation);
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
+        SendAsync<T>(
+            HttpMethod.Patch,
+            PathOf<T>(ObjectKey.Of(value)) + $"?fieldManager={Names.FieldManager}&force=true",
+            Json(value, "application/apply-patch+yaml"),
+            cancellation
+        );
 
     public Task<ApiResult<T>> MergePatchAsync<T>(ObjectKey key, Fields patch, CancellationToken cancellation)
         where T : class =>
@@ -282,9 +277,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             var read = ObjectReader.Read<T>(document.RootElement);
             return read.Object is { } value
                 ? value
-                : ApiError.Unreadable(
-                    $"{read.Flaw!.Kind} {read.Flaw.Key} cannot be read: {read.Flaw.Why}"
-                );
+                : ApiError.Unreadable($"{read.Flaw!.Kind} {read.Flaw.Key} cannot be read: {read.Flaw.Why}");
         }
     }
 
@@ -310,9 +303,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         catch (JsonException unreadable)
         {
             // A proxy says something of its own, and says that all is well.
-            return ApiError.Unreadable(
-                $"the answer to {method} {path} is none of an API server: {unreadable.Message}"
-            );
+            return ApiError.Unreadable($"the answer to {method} {path} is none of an API server: {unreadable.Message}");
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -341,7 +332,12 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         return response;
     }
 
-    async Task<ApiError?> SendIgnoringBodyAsync(HttpMethod verb, string path, HttpContent body, CancellationToken cancellation)
+    async Task<ApiError?> SendIgnoringBodyAsync(
+        HttpMethod verb,
+        string path,
+        HttpContent body,
+        CancellationToken cancellation
+    )
     {
         var response = await SendAsync<JsonDocument>(verb, path, body, cancellation);
         response.Value?.Dispose();

@@ -12,22 +12,17 @@ sealed class RestClientMetrics : DelegatingHandler
     )
     {
         var started = Stopwatch.GetTimestamp();
-        var host = request.RequestUri?.Authority ?? "";
+        var (method, host, code) = (request.Method.Method, request.RequestUri?.Authority ?? "", "<error>");
         try
         {
             var response = await base.SendAsync(request, cancellationToken);
-            OperatorMetrics.Requested(
-                ((int)response.StatusCode).ToString(),
-                request.Method.Method,
-                host,
-                Stopwatch.GetElapsedTime(started)
-            );
+            code = $"{(int)response.StatusCode}";
             return response;
         }
-        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        finally
         {
-            OperatorMetrics.Requested("<error>", request.Method.Method, host, Stopwatch.GetElapsedTime(started));
-            throw;
+            OperatorMetrics.Requests.Increment(code, method, host);
+            OperatorMetrics.RequestTime.Record(Stopwatch.GetElapsedTime(started), method, host);
         }
     }
 }

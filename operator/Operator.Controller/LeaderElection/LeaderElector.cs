@@ -34,7 +34,7 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
             held + RenewDeadline.Ticks * time.TimestampFrequency / TimeSpan.TicksPerSecond,
             cancellation
         );
-        OperatorMetrics.Leading(key.Name, true);
+        OperatorMetrics.Leader.Observe(() => 1, key.Name);
         LogLeading(identity);
         using var renewing = CancellationTokenSource.CreateLinkedTokenSource(fence.Lost);
         var renewal = RenewAsync(fence, renewing.Token);
@@ -44,7 +44,7 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
         }
         finally
         {
-            OperatorMetrics.Leading(key.Name, false);
+            OperatorMetrics.Leader.Observe(() => 0, key.Name);
             await renewing.CancelAsync();
             await renewal;
         }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using k8s;
 using k8s.Models;
 using Operator.Core;
 
@@ -132,22 +131,4 @@ sealed class NamespaceLeadership(
 
         return seen;
     }
-}
-
-/// <summary>Leaves objects to another installation where that leads, and says so.</summary>
-sealed class NamespaceLeaderFilter<T>(IReconciler<T> inner, NamespaceLeadership leadership, EventRecorder events)
-    : IReconciler<T>
-    where T : class, IKubernetesObject<V1ObjectMeta>
-{
-    static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(10);
-
-    public async Task<Result> ReconcileAsync(T entity, CancellationToken cancellation)
-    {
-        if (await leadership.ObjectionAsync(entity.Metadata.NamespaceProperty, cancellation) is not { } objection)
-            return await inner.ReconcileAsync(entity, cancellation);
-        events.Warning(entity, "AnotherOperator", objection);
-        return Result.After(LookAgain);
-    }
-
-    public void Forget(ObjectKey key) => inner.Forget(key);
 }

@@ -106,7 +106,10 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     {
         var member = Session(address, token, cancellation);
         var request = new MemberListRequest { Linearizable = linearizable };
-        return member.TryAsync(async () => Read(cluster, await member.Cluster.MemberListAsync(request, member.Fast)), _ => null);
+        return member.TryAsync(
+            async () => Read(cluster, await member.Cluster.MemberListAsync(request, member.Fast)),
+            _ => null
+        );
     }
 
     /// <summary>The StoreCluster is gone, and with it goes what was made from its Secrets.</summary>
@@ -167,11 +170,19 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     /// <summary>Who asked is not known, or not any more, or may not; a status request can be refused for nothing
     /// else.</summary>
     static bool IsDenied(MemberError error) =>
- error.Code is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument;
+        error.Code is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument;
 
     static MemberReport Read(StatusResponse status) =>
-        new(status.Header.MemberId, status.Header.ClusterId.ToString("x"), status.Leader, status.IsLearner, status.Version,
-            Bounded(status.RaftIndex), Bounded(status.RaftAppliedIndex), Bounded(status.RaftTerm))
+        new(
+            status.Header.MemberId,
+            status.Header.ClusterId.ToString("x"),
+            status.Leader,
+            status.IsLearner,
+            status.Version,
+            Bounded(status.RaftIndex),
+            Bounded(status.RaftAppliedIndex),
+            Bounded(status.RaftTerm)
+        )
         {
             Alarms = [.. status.Alarms.Select(Read)],
             Recovering = status.IsRecovering,

@@ -59,5 +59,9 @@ sealed class MemberSession(Func<CallInvoker> channel, string? token, bool deadli
             : "the member's log says why";
 
     CallOptions Options(TimeSpan timeout) =>
-        new(token is null ? null : new Metadata { { "token", token } }, deadlines ? DateTime.UtcNow + timeout : null, cancellation);
+        new(
+            token is null ? null : new Metadata { { "token", token } },
+            deadlines ? DateTime.UtcNow + timeout : null,
+            cancellation
+        );
 }

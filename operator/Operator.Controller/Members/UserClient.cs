@@ -66,10 +66,14 @@ sealed class UserClient(MemberSession member)
         });
 
     public Task<ReconcileError?> SetPasswordAsync(string user, string password) =>
-        member.ChangeAsync(async () => await member.Auth.UserChangePasswordAsync(new() { Name = user, Password = password }, member.Slow));
+        member.ChangeAsync(async () =>
+            await member.Auth.UserChangePasswordAsync(new() { Name = user, Password = password }, member.Slow)
+        );
 
     public Task<ReconcileError?> DeleteAsync(string user) =>
-        member.ChangeAsync(() => IgnoringAsync(Unknown, member.Auth.UserDeleteAsync(new() { Name = user }, member.Slow)));
+        member.ChangeAsync(() =>
+            IgnoringAsync(Unknown, member.Auth.UserDeleteAsync(new() { Name = user }, member.Slow))
+        );
 
     /// <summary>Enables authentication with these accounts recreated, and no other user in the role root.</summary>
     /// <remarks>Until the last call, any client can change users too. Each change advances the auth revision by one,

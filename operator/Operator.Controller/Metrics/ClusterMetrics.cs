@@ -1,134 +1,132 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using k8s.Models;
 using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>What one operator knows of its StoreClusters: of each what its status says, and what the last pass over it
-/// saw. Another operator in the same process, as in tests, has its own.</summary>
+/// <summary>Gauges for each StoreCluster and StoreBackupSchedule, computed from its status and its last
+/// reconcile.</summary>
 sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<StoreBackupSchedule> schedules)
 {
-    const string Condition = "storeoperator_cluster_condition";
-
     static readonly string[] Statuses = ["True", "False", "Unknown"];
 
-    readonly ConcurrentDictionary<ObjectKey, double> rolloutRatios = new();
+    readonly ConcurrentDictionary<ObjectKey, (double? RolloutRatio, DateTime? RecoverableUntil)> observed = new();
 
-    public BackupMetrics Backups { get; } = new(schedules);
+    /// <param name="recoverableUntil">More recent than the one in status, which is updated less often.</param>
+    public void Record(ObjectKey cluster, double? rolloutRatio, DateTime? recoverableUntil) =>
+        observed[cluster] = (rolloutRatio, recoverableUntil);
 
-    /// <param name="ratio">Null when there are no pods, or the StoreCluster is gone.</param>
-    public void RolledOut(ObjectKey cluster, double? ratio)
-    {
-        if (ratio is { } known)
-            rolloutRatios[cluster] = known;
-        else
-            rolloutRatios.TryRemove(cluster, out _);
-    }
-
-    /// <summary>How many series a metric may have. What is beyond goes into one series, which no alert sees.</summary>
-    /// <remarks>At most 600 StoreClusters fit into the memory that the chart gives, and the conditions of each take
-    /// up to 30 series. The limit is no higher because 80 bytes are reserved for each series at startup.</remarks>
-    public static int SeriesMost(string metric)
-    {
-        bool Begins(string subsystem) => metric.StartsWith($"storeoperator_{subsystem}_", StringComparison.Ordinal);
-
-        return metric == Condition ? 25_000
-            : Begins("cluster") || Begins("certificate") ? 5_000
-            : Begins("backup") || Begins("drill") || Begins("rollout") ? 2_000
-            : 200;
-    }
+    public void Forget(ObjectKey cluster) => observed.TryRemove(cluster, out _);
 
     public void Export(Meter meter)
     {
-        void Gauge(
-            string name,
-            string description,
-            Func<StoreCluster, IEnumerable<(long Value, KeyValuePair<string, object?>[] Tags)>> measure
-        ) => meter.CreateObservableGauge(name, () => Each(measure), null, description);
-
-        Gauge("storeoperator_cluster_info", "1, with the lowest version that runs and the id of the store", cluster =>
-            [(1, [Tag("version", cluster.Status?.Version ?? ""), Tag("cluster_id", StoreId(cluster.Status))])]
-        );
-        Gauge("storeoperator_cluster_desired_members", "Voting members that are wanted", cluster =>
-            [(cluster.Spec.Replicas, [])]
-        );
-        Gauge("storeoperator_cluster_ready_members", "Voting members that serve", cluster =>
-            [(cluster.Status?.ReadyReplicas ?? 0, [])]
-        );
-        Gauge("storeoperator_cluster_members", "Members by role and state", MembersByRoleAndState);
-        Gauge("storeoperator_cluster_blocked", "1 for each reason why something may not be done yet", cluster =>
-            (cluster.Status?.Blocked ?? [])
-                .DistinctBy(blocked => blocked.Reason)
-                .Select(blocked => (1L, new[] { Tag("reason", blocked.Reason.ToString()) }))
-        );
-        Gauge(
-            "storeoperator_certificate_expiry_timestamp_seconds",
-            "Expiry time of the certificate that has to be renewed next, by Secret",
-            cluster => Certificates(cluster, certificate => certificate.NotAfter)
-        );
-        Gauge(
-            "storeoperator_certificate_renewal_timestamp_seconds",
-            "Renewal time of the certificate that has to be renewed next, by Secret",
-            cluster => Certificates(cluster, certificate => certificate.RenewAt)
-        );
-        Gauge(
-            "storeoperator_certificate_ca_overlap_end_timestamp_seconds",
-            "While a client CA rotation waits for confirmation: when clients that know only the old CA stop working",
-            cluster => cluster.Status?.Tls?.ClientRotation?.OverlapEndsAt is { } end ? [(UnixSeconds(end), [])] : []
-        );
-        Gauge(Condition, "1 for the status that a condition has, 0 for the others", ConditionsByStatus);
-        meter.CreateObservableGauge(
-            "storeoperator_rollout_progress_ratio",
-            Rollouts,
-            null,
-            "Pods of the wanted template, of all pods"
-        );
-        Backups.Export(meter, measure => Each(cluster => measure(cluster) is { } value ? [(value, [])] : []));
+        var gauges = new ObjectGauges<StoreCluster>(meter, clusters, ["cluster"], cluster => [cluster.Name()]);
+        AddMembership(gauges);
+        AddCertificates(gauges);
+        AddBackups(gauges);
+        AddSchedules(new(meter, schedules, ["cluster", "schedule"], item => [item.Spec.Cluster, item.Name()]));
     }
 
-    IEnumerable<Measurement<long>> Each(
-        Func<StoreCluster, IEnumerable<(long Value, KeyValuePair<string, object?>[] Tags)>> measure
-    ) =>
-        from cluster in clusters.All
-        from measured in measure(cluster)
-        select new Measurement<long>(
-            measured.Value,
-            [
-                Tag("namespace", cluster.Metadata.NamespaceProperty),
-                Tag("cluster", cluster.Metadata.Name),
-                .. measured.Tags,
-            ]
+    void AddMembership(ObjectGauges<StoreCluster> gauges)
+    {
+        // The ID is empty until the cluster has served, which alerts check. During a restore it is the former ID.
+        gauges.Add(
+            "cluster_info",
+            "1, with the lowest running version and the cluster ID",
+            ["version", "cluster_id"],
+            cluster =>
+                [
+                    (
+                        1,
+                        [
+                            cluster.Status?.Version ?? "",
+                            cluster.Status?.ClusterId ?? cluster.Status?.FormerClusterId ?? "",
+                        ]
+                    ),
+                ]
         );
+        gauges.Add("cluster_desired_members", "Desired voting members", cluster => cluster.Spec.Replicas);
+        gauges.Add("cluster_ready_members", "Ready voting members", cluster => cluster.Status?.ReadyReplicas ?? 0);
+        gauges.Add("cluster_members", "Members by role and state", ["role", "state"], cluster =>
+            from member in cluster.Status?.Members ?? []
+            group member by (Role: member.Role ?? "Voter", member.State) into same
+            select ((double?)same.Count(), new[] { same.Key.Role, same.Key.State })
+        );
+        gauges.Add("cluster_blocked", "1 for each reason in status.blocked", ["reason"], cluster =>
+            from reason in (cluster.Status?.Blocked ?? []).Select(blocked => blocked.Reason).Distinct()
+            select ((double?)1, new[] { reason.ToString() })
+        );
+        gauges.Add("cluster_condition", "1 for the status of a condition, 0 for others", ["type", "status"], cluster =>
+            from condition in cluster.Status?.Conditions ?? []
+            from status in Statuses
+            select (Flag(condition.Status == status), new[] { condition.Type, status })
+        );
+        gauges.Add("rollout_progress_ratio", "Fraction of pods that have the desired template", cluster =>
+            observed.GetValueOrDefault(ObjectKey.Of(cluster)).RolloutRatio
+        );
+    }
 
-    IEnumerable<Measurement<double>> Rollouts() =>
-        rolloutRatios.Select(rollout => new Measurement<double>(
-            rollout.Value,
-            Tag("namespace", rollout.Key.Namespace),
-            Tag("cluster", rollout.Key.Name)
-        ));
+    static void AddCertificates(ObjectGauges<StoreCluster> gauges)
+    {
+        const string subject = "time of the certificate that has to be renewed next, by Secret";
+        gauges.Add("certificate_expiry_timestamp_seconds", $"Expiry {subject}", ["name"], cluster =>
+            cluster.Status?.Tls?.NextRenewal is { } next ? [(UnixSeconds(next.NotAfter), [next.Name])] : []
+        );
+        gauges.Add("certificate_renewal_timestamp_seconds", $"Renewal {subject}", ["name"], cluster =>
+            cluster.Status?.Tls?.NextRenewal is { } next ? [(UnixSeconds(next.RenewAt), [next.Name])] : []
+        );
+        gauges.Add(
+            "certificate_ca_overlap_end_timestamp_seconds",
+            "While a client CA rotation waits for confirmation: when clients that know only the old CA stop working",
+            cluster => UnixSeconds(cluster.Status?.Tls?.ClientRotation?.OverlapEndsAt)
+        );
+    }
 
-    /// <summary>Empty for one that has never served: nobody is woken for it. While another is taken back to a backup,
-    /// it has its former id.</summary>
-    static string StoreId(StoreClusterStatus? status) => status?.ClusterId ?? status?.FormerClusterId ?? "";
+    /// <summary>The agents export more detail, but these gauges exist even when no agent runs.</summary>
+    void AddBackups(ObjectGauges<StoreCluster> gauges)
+    {
+        void Add(string name, string help, Func<BackupStatus, double?> value) =>
+            gauges.Add(name, help, cluster => cluster.Status?.Backup is { } backup ? value(backup) : null);
 
-    static IEnumerable<(long, KeyValuePair<string, object?>[])> MembersByRoleAndState(StoreCluster cluster) =>
-        (cluster.Status?.Members ?? [])
-            .GroupBy(member => (Role: member.Role ?? "Voter", member.State))
-            .Select(group =>
-                ((long)group.Count(), new[] { Tag("role", group.Key.Role), Tag("state", group.Key.State) })
-            );
+        gauges.Add("backup_last_recoverable_timestamp_seconds", "Latest time that verified backups cover", cluster =>
+            UnixSeconds(observed.GetValueOrDefault(ObjectKey.Of(cluster)).RecoverableUntil)
+        );
+        gauges.Add("backup_rpo_seconds", "The recovery point objective: spec.backup.recoveryPointSeconds", cluster =>
+            cluster.Spec.Backup?.RecoveryPointSeconds
+        );
+        Add("backup_last_full_timestamp_seconds", "Time of the latest full backup", backup =>
+            UnixSeconds(backup.LastFull?.Time)
+        );
+        Add("backup_last_full_size_bytes", "Uncompressed size of the latest full backup", backup =>
+            backup.LastFull?.Bytes
+        );
+        Add("backup_last_full_stored_bytes", "Stored size of the latest full backup", backup =>
+            backup.LastFull?.StoredBytes
+        );
+        Add("drill_success", "1 if the last restore verification passed", backup => Flag(backup.LastDrill?.Passed));
+        Add("drill_last_success_timestamp_seconds", "Time of the last restore verification that passed", backup =>
+            UnixSeconds(backup.LastPassedDrill)
+        );
+        Add("drill_duration_seconds", "Duration of the last restore verification", backup => backup.LastDrill?.Seconds);
+    }
 
-    static IEnumerable<(long, KeyValuePair<string, object?>[])> ConditionsByStatus(StoreCluster cluster) =>
-        from condition in cluster.Status?.Conditions ?? []
-        from status in Statuses
-        select (condition.Status == status ? 1L : 0L, new[] { Tag("type", condition.Type), Tag("status", status) });
+    static void AddSchedules(ObjectGauges<StoreBackupSchedule> gauges)
+    {
+        // A suspended schedule has no series, so that it triggers no alert.
+        gauges.Add("backup_schedule_scheduled", "1 while a StoreBackupSchedule can create backups, else 0", schedule =>
+            !schedule.Spec.Suspend
+            && Conditions.Find(schedule.Status?.Conditions, ScheduleRun.ScheduledCondition) is { } condition
+                ? Flag(condition.Status == "True")
+                : null
+        );
+        gauges.Add("backup_schedule_last_success_timestamp_seconds", "Time of its last successful backup", schedule =>
+            UnixSeconds(schedule.Status?.LastSuccessfulTime)
+        );
+    }
 
-    static IEnumerable<(long, KeyValuePair<string, object?>[])> Certificates(
-        StoreCluster cluster,
-        Func<CertificateStatus, DateTime> when
-    ) => cluster.Status?.Tls?.NextRenewal is { } next ? [(UnixSeconds(when(next)), [Tag("name", next.Name)])] : [];
+    static double? Flag(bool? value) => value is { } known ? Convert.ToDouble(known) : null;
 
-    static long UnixSeconds(DateTime time) => new DateTimeOffset(time.ToUniversalTime()).ToUnixTimeSeconds();
-
-    static KeyValuePair<string, object?> Tag(string name, object? value) => new(name, value);
+    static double? UnixSeconds(DateTime? time) =>
+        time is { } known ? new DateTimeOffset(known.ToUniversalTime()).ToUnixTimeSeconds() : null;
 }

@@ -73,7 +73,9 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
             var refusals = 0;
             foreach (var address in addresses)
             {
-                var (token, refused) = await members.Users(address, null, cancellation).AuthenticateAsync(name, password);
+                var (token, refused) = await members
+                    .Users(address, null, cancellation)
+                    .AuthenticateAsync(name, password);
                 if (token is not null)
                 {
                     tokens.Keep(cluster, token, user, secrets.Operator.Uid);
@@ -105,7 +107,9 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
     {
         var cluster = view.Cluster;
         var answers = await Task.WhenAll(
-            asked.Select(async member => (member.Name, IsOn: await members.Users(member.Address, null, cancellation).IsEnabledAsync()))
+            asked.Select(async member =>
+                (member.Name, IsOn: await members.Users(member.Address, null, cancellation).IsEnabledAsync())
+            )
         );
         var auth = AuthObservation.Of(
             view,
@@ -184,7 +188,9 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
     )
     {
         var user = SystemUser.Agents.User;
-foreach (var address in addresses) { var (token, refused) = await members.Users(address, null, cancellation).AuthenticateAsync(user, password);
+        foreach (var address in addresses)
+        {
+            var (token, refused) = await members.Users(address, null, cancellation).AuthenticateAsync(user, password);
             if (token is not null)
                 return await members.Users(address, token, cancellation).RolesAsync(user) is { } roles
                     ? roles.Contains(SystemUser.BackupRole) && !roles.Contains(SystemUser.RootRole)
@@ -213,9 +219,11 @@ foreach (var address in addresses) { var (token, refused) = await members.Users(
             return null;
         foreach (var address in addresses)
         {
-            var (token, refused) = await members.Users(address, null, cancellation).AuthenticateAsync(UserClient.Root, password);
+            var (token, refused) = await members
+                .Users(address, null, cancellation)
+                .AuthenticateAsync(UserClient.Root, password);
             if (token is not null || refused)
- return !refused;
+                return !refused;
         }
 
         return null;

@@ -1,6 +1,5 @@
 using Operator.Core;
 
-
 namespace Operator.Controller;
 
 /// <summary>Keys that want a pass. A key waits at most once, is worked on by one worker at a time, and comes again if
@@ -27,34 +26,26 @@ sealed class WorkQueue : IDisposable
     readonly Dictionary<ObjectKey, long> due = [];
     readonly Dictionary<ObjectKey, int> failures = [];
     readonly TimeProvider time;
-    readonly WorkQueueMetrics metrics;
+    readonly string[] labels;
     readonly ITimer timer;
 
     public WorkQueue(string name, TimeProvider time)
     {
         this.time = time;
-        metrics = new WorkQueueMetrics(name);
+        labels = [name, name];
         timer = time.CreateTimer(_ => ReleaseDue(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        OperatorMetrics.Watch(name, this);
+        OperatorMetrics.QueueDepth.Observe(() => Depth, labels);
+        OperatorMetrics.QueueUnfinished.Observe(() => RunningSeconds().Sum(), labels);
+        OperatorMetrics.QueueLongest.Observe(() => RunningSeconds().DefaultIfEmpty().Max(), labels);
     }
 
-    /// <summary>Keys that are ready and not yet taken.</summary>
-    public int Depth
-    {
-        get
-        {
-            lock (gate)
-                return queuedAt.Count;
-        }
-    }
+    /// <summary>Keys that wait for a worker.</summary>
+    public int Depth => count.CurrentCount;
 
-    public (double LongestSeconds, double SumSeconds) Unfinished()
+    List<double> RunningSeconds()
     {
         lock (gate)
-        {
-            var seconds = working.Values.Select(since => time.GetElapsedTime(since).TotalSeconds).ToList();
-            return seconds.Count == 0 ? (0, 0) : (seconds.Max(), seconds.Sum());
-        }
+            return [.. working.Values.Select(since => time.GetElapsedTime(since).TotalSeconds)];
     }
 
     public void Add(ObjectKey key)
@@ -89,7 +80,7 @@ sealed class WorkQueue : IDisposable
         int failures;
         lock (gate)
             failures = this.failures[key] = this.failures.GetValueOrDefault(key) + 1;
-        metrics.Retried();
+        OperatorMetrics.QueueRetries.Increment(labels);
         AddAfter(key, ExponentialBackoff.Delay(failures));
     }
 
@@ -107,7 +98,7 @@ sealed class WorkQueue : IDisposable
         {
             key = ready.Take();
             queuedAt.Remove(key, out var since);
-            metrics.Waited(time.GetElapsedTime(since));
+            OperatorMetrics.QueueTime.Record(time.GetElapsedTime(since), labels);
             working[key] = time.GetTimestamp();
         }
 
@@ -119,7 +110,7 @@ sealed class WorkQueue : IDisposable
         lock (gate)
         {
             if (working.Remove(key, out var since))
-                metrics.Worked(time.GetElapsedTime(since));
+                OperatorMetrics.QueueWork.Record(time.GetElapsedTime(since), labels);
             if (again.Remove(key))
                 AddLocked(key);
         }
@@ -137,13 +128,13 @@ sealed class WorkQueue : IDisposable
         if (working.ContainsKey(key))
         {
             if (again.Add(key))
-                metrics.Added();
+                OperatorMetrics.QueueAdds.Increment(labels);
             return;
         }
 
         if (!queuedAt.TryAdd(key, time.GetTimestamp()))
             return;
-        metrics.Added();
+        OperatorMetrics.QueueAdds.Increment(labels);
         ready.Add(key);
         count.Release();
     }

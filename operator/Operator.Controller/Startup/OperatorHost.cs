@@ -8,6 +8,9 @@ namespace Operator.Controller;
 /// <summary>The process: two HTTP ports around <see cref="OperatorService"/>.</summary>
 static class OperatorHost
 {
+    /// <summary>For one metric of the process. Memory for each series is reserved at startup.</summary>
+    const int MaxSeries = 200;
+
     public static async Task<int> RunAsync(OperatorOptions options)
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -30,10 +33,9 @@ static class OperatorHost
         builder.Services.AddHostedService(services => services.GetRequiredService<OperatorService>());
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(20));
         builder.Services.AddOpenTelemetry().WithMetrics(Metrics);
-        builder.Services.AddSingleton(_ => new ClusterMetricsExporter(
-            OperatorMetrics.ClusterMeter,
-            TimeProvider.System
-        ));
+        using var clusterMeter = new Meter("StoreOperator.Clusters");
+        builder.Services.AddSingleton(clusterMeter);
+        builder.Services.AddSingleton(_ => new ClusterMetricsExporter(clusterMeter, TimeProvider.System));
         await using var app = builder.Build();
         Map(app, options);
         await app.RunAsync();
@@ -43,7 +45,7 @@ static class OperatorHost
     static void Metrics(MeterProviderBuilder metrics) =>
         metrics
             .AddMeter(OperatorMetrics.Meter)
-            .AddView(View)
+            .AddView(_ => new MetricStreamConfiguration { CardinalityLimit = MaxSeries })
             .AddPrometheusExporter(exporter =>
             {
                 // Names are written in full, and labels of the exporter's own would make every series another than what
@@ -52,24 +54,6 @@ static class OperatorHost
                 exporter.ScopeInfoEnabled = false;
                 exporter.TargetInfoEnabled = false;
             });
-
-    public static MetricStreamConfiguration View(Instrument instrument)
-    {
-        var series = ClusterMetrics.SeriesMost(instrument.Name);
-        if (
-            instrument.GetType() is { IsGenericType: true } type
-            && type.GetGenericTypeDefinition() == typeof(Histogram<>)
-        )
-            return new ExplicitBucketHistogramConfiguration
-            {
-                CardinalityLimit = series,
-                Boundaries =
-                    instrument.Name == OperatorMetrics.OperationTime
-                        ? OperatorMetrics.OperationBuckets
-                        : OperatorMetrics.SecondsBuckets,
-            };
-        return new MetricStreamConfiguration { CardinalityLimit = series };
-    }
 
     static void Guard(WebApplication app)
     {

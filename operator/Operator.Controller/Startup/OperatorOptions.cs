@@ -1,192 +1,139 @@
+using System.CommandLine;
 using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>The command line, <c>--name=value</c>. There are no variables for these: Kubernetes itself sets
-/// STORE_OPERATOR_... in the pods beside a Service of that name.</summary>
-sealed record OperatorOptions
+/// <summary>The operator's flags. They have no environment variables, because Kubernetes itself sets STORE_OPERATOR_*
+/// in the pods beside a Service of that name.</summary>
+sealed class OperatorOptions(ParseResult parsed, Func<string, string?> environment)
 {
-    /// <summary>Where this process runs.</summary>
-    public string OwnNamespace { get; init; } = "default";
-    public bool NetworkPolicies { get; init; } = true;
-    public IReadOnlyList<string> MonitoringNamespaces { get; init; } = [];
+    /// <summary>In the order of the help. Each declaration below adds its flag.</summary>
+    public static readonly List<Option> Flags = [];
 
-    /// <summary>Whether /metrics asks who reads it: see <see cref="MetricsAuthorizer"/>.</summary>
-    public bool MetricsAuth { get; init; }
-    public PlatformPolicy Platform { get; init; } = new() { PeerIssuers = [] };
+    static readonly Option<string> Image = Flag("--default-image", "", "Image of clusters whose spec names none");
+    static readonly Option<string> Watched = Flag("--watch-namespaces", "", "Namespaces to watch; all when empty");
+    static readonly Option<bool> Elect = Flag("--leader-elect", true, "Acquire a Lease before reconciling");
+    static readonly Option<string> LeaseIn = Flag(
+        "--lease-namespace",
+        "",
+        "Namespace of the Lease; else POD_NAMESPACE"
+    );
+    static readonly Option<string> Lease = Flag("--lease-name", "store-operator", "Name of the Lease");
+    static readonly Option<string> Holder = Flag("--identity", "", "Holder of the Lease; else POD_NAME or HOSTNAME");
+    static readonly Option<int> Metrics = Number("--metrics-port", 8080, max: 65535, "Port of /metrics");
+    static readonly Option<int> Probes = Number("--health-port", 8081, max: 65535, "Port of /healthz and /readyz");
+    static readonly Option<int> Parallel = Number("--workers", 4, max: 64, "StoreClusters reconciled concurrently");
+    static readonly Option<int> Rollouts = Number(
+        "--max-concurrent-rollouts",
+        3,
+        int.MaxValue,
+        "StoreClusters updated concurrently after the operator or its default image has changed"
+    );
+    static readonly Option<LogLevel> Level = Flag("--log-level", LogLevel.Information, "Minimum level of log messages");
+    static readonly Option<bool> Auth = Flag("--metrics-auth", false, "Require an authorized token for /metrics");
+    static readonly Option<bool> Policies = Flag("--network-policies", true, "Give each StoreCluster a NetworkPolicy");
+    static readonly Option<string> Monitoring = Flag(
+        "--monitoring-namespaces",
+        "",
+        "Namespaces that may scrape members; when empty, pods labeled app.kubernetes.io/name=prometheus may"
+    );
+    static readonly Option<string> Issuers = Flag(
+        "--allowed-issuers",
+        "",
+        "Shared cert-manager issuers for client-facing certificates, as KIND/NAME or PREFIX*; all when empty"
+    );
+    static readonly Option<string> PeerIssuers = Flag(
+        "--allowed-peer-issuers",
+        "",
+        "The same for peer certificates; none when empty"
+    );
+    static readonly Option<string> DnsSuffixes = Flag(
+        "--allowed-dns-suffixes",
+        "",
+        "Names that may be requested from shared issuers; when empty, all except other namespaces'"
+    );
+    static readonly Option<string> SnapshotUrls = Flag(
+        "--allowed-snapshot-urls",
+        "",
+        "Bootstrap snapshots that may be on a private address, as URL or PREFIX*"
+    );
+    static readonly Option<bool> PlatformUsers = Flag(
+        "--platform-users",
+        false,
+        "Let the platform assign the user and group IDs of pods, as OpenShift requires"
+    );
 
-    public IReadOnlyList<string> WatchNamespaces { get; init; } = [];
-    public string DefaultImage { get; init; } = "";
-    public bool LeaderElect { get; init; } = true;
-    public string LeaseNamespace { get; init; } = "default";
-    public string LeaseName { get; init; } = "store-operator";
-    public string Identity { get; init; } = "";
-    public int MetricsPort { get; init; } = 8080;
-    public int HealthPort { get; init; } = 8081;
-    public int Workers { get; init; } = 4;
+    public string OwnNamespace => environment("POD_NAMESPACE") ?? "default";
+    public string DefaultImage => Get(Image);
+    public IReadOnlyList<string> WatchNamespaces => Items(Watched) ?? [];
+    public bool LeaderElect => Get(Elect);
+    public string LeaseNamespace => Text(LeaseIn) ?? OwnNamespace;
+    public string LeaseName => Get(Lease);
+    public string Identity =>
+        field ??= Text(Holder) ?? environment("POD_NAME") ?? environment("HOSTNAME") ?? $"{Guid.NewGuid():n}";
+    public int MetricsPort => Get(Metrics);
+    public int HealthPort => Get(Probes);
+    public int Workers => Get(Parallel);
+    public int MaxConcurrentRollouts => Get(Rollouts);
+    public LogLevel LogLevel => Get(Level);
+    public bool MetricsAuth => Get(Auth);
+    public bool NetworkPolicies => Get(Policies);
+    public IReadOnlyList<string> MonitoringNamespaces => Items(Monitoring) ?? [];
 
-    /// <summary>StoreClusters that take up a new default image at a time.</summary>
-    public int MaxConcurrentRollouts { get; init; } = 3;
-    public LogLevel LogLevel { get; init; } = LogLevel.Information;
-
-    public const string Usage = """
-        store-operator: forms and heals StoreClusters.
-
-          --default-image=IMAGE        image of clusters whose spec names none (required)
-          --watch-namespaces=A,B       namespaces to watch; all when empty
-          --leader-elect=true          wait for a Lease before acting
-          --lease-namespace=NS         where that Lease is; POD_NAMESPACE, else default
-          --lease-name=NAME            its name; store-operator
-          --identity=NAME              this process in the Lease; POD_NAME, else the host's name
-          --metrics-port=8080          /metrics
-          --health-port=8081           /healthz and /readyz
-          --workers=4                  StoreClusters worked on at once
-          --max-concurrent-rollouts=3         StoreClusters that take up a new default image,
-                                       or pods of a new operator, at a time
-          --log-level=Information      Trace, Debug, Information, Warning or Error
-          --metrics-auth=false   answer /metrics to bearer tokens that may get it, by TokenReview
-
-        Who reaches members:
-          --network-policies=true      keep a NetworkPolicy for each StoreCluster
-          --monitoring-namespaces=A    where Prometheus is; pods labelled
-                                       app.kubernetes.io/name=prometheus when empty
-
-        Protection of other namespaces; a trailing * in an issuer or URL matches any suffix:
-          --allowed-issuers=KIND/NAME  cluster-scoped cert-manager issuers for client-facing certificates;
-                                       all when empty
-          --allowed-peer-issuers=KIND/NAME
-                                       the same for peer certificates; none when empty
-          --allowed-dns-suffixes=A,B   names that may be requested from those issuers;
-                                       all except other namespaces' when empty
-          --allowed-snapshot-urls=A,B/*
-                                       bootstrap snapshots that may be on a private address
-
-        Platform:
-          --platform-users=false       let the platform assign the user and group IDs of pods,
-                                       as OpenShift requires
-
-        Commands:
-          store-operator crds [FOLDER...]  writes the CustomResourceDefinitions
-          store-operator version
-        """;
-
-    /// <returns>The options, or one line that says what is wrong and what to do.</returns>
-    public static (OperatorOptions? Options, string? Error) Parse(
-        IReadOnlyList<string> args,
-        Func<string, string?> environment
-    )
-    {
-        var options = new OperatorOptions
-        {
-            LeaseNamespace = environment("POD_NAMESPACE") ?? "default",
-            OwnNamespace = environment("POD_NAMESPACE") ?? "default",
-            Identity = environment("POD_NAME") ?? environment("HOSTNAME") ?? $"store-operator-{Guid.NewGuid():n}",
-        };
-        foreach (var arg in args)
-        {
-            var parts = arg.Split('=', 2);
-            if (!arg.StartsWith("--", StringComparison.Ordinal) || parts.Length != 2 || !Flags.Contains(parts[0][2..]))
-                return (null, $"\"{arg}\" is no flag of store-operator; flags are written --name=value, see --help");
-            if (Set(options, parts[0][2..], parts[1]) is not { } set)
-                return (null, $"{parts[0]} cannot be \"{parts[1]}\"; see --help");
-            options = set;
-        }
-
-        return options.DefaultImage.Length == 0
-            ? (
-                null,
-                "--default-image is missing: give the store's image, such as --default-image=registry.example/store:1.0"
-            )
-            : (options, null);
-    }
-
-    /// <summary>With the domain of this Kubernetes. The kubelet tells it to each pod in /etc/resolv.conf, such as
+    /// <summary>The lines of /etc/resolv.conf. The kubelet puts the cluster domain there, as in
     /// "search store-system.svc.cluster.local svc.cluster.local cluster.local".</summary>
-    public OperatorOptions Within(IEnumerable<string> resolver)
-    {
-        const string services = "svc.";
-        var domain = resolver
+    public IReadOnlyList<string> ResolverConfiguration { get; set; } = [];
+
+    public PlatformPolicy Platform =>
+        new()
+        {
+            Issuers = Items(Issuers),
+            PeerIssuers = Items(PeerIssuers) ?? [],
+            DnsSuffixes = Items(DnsSuffixes),
+            SnapshotUrls = Items(SnapshotUrls) ?? [],
+            PlatformUsers = Get(PlatformUsers),
+            ClusterDomain = ClusterDomain is { Length: > 0 } domain ? domain : "cluster.local",
+        };
+
+    string? ClusterDomain =>
+        ResolverConfiguration
             .Where(line => line.StartsWith("search", StringComparison.Ordinal))
-            .SelectMany(line => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
-            .FirstOrDefault(entry => entry.StartsWith(services, StringComparison.Ordinal))
-            ?[services.Length..].TrimEnd('.');
-        return domain is { Length: > 0 } ? this with { Platform = Platform with { ClusterDomain = domain } } : this;
+            .SelectMany(line => line.Split())
+            .FirstOrDefault(entry => entry.StartsWith("svc.", StringComparison.Ordinal))
+            ?["svc.".Length..].TrimEnd('.');
+
+    T Get<T>(Option<T> flag) => parsed.GetValue(flag)!;
+
+    string? Text(Option<string> flag) => Get(flag) is { Length: > 0 } text ? text : null;
+
+    /// <summary>Of a comma-separated list; null if it is empty.</summary>
+    string[]? Items(Option<string> flag) =>
+        Text(flag)?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) is [_, ..] items
+            ? items
+            : null;
+
+    /// <summary>The chart passes empty values, and its extraArgs may repeat a flag: the last one wins.</summary>
+    static Option<T> Flag<T>(string name, T defaultValue, string description)
+    {
+        var flag = new Option<T>(name)
+        {
+            Description = description,
+            DefaultValueFactory = _ => defaultValue,
+            Arity = defaultValue is string or bool ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
+            AllowMultipleArgumentsPerToken = true,
+        };
+        Flags.Add(flag);
+        return flag;
     }
 
-    static readonly string[] Flags =
-    [
-        "default-image",
-        "watch-namespaces",
-        "leader-elect",
-        "lease-namespace",
-        "lease-name",
-        "identity",
-        "metrics-port",
-        "health-port",
-        "workers",
-        "max-concurrent-rollouts",
-        "log-level",
-        "metrics-auth",
-        "network-policies",
-        "monitoring-namespaces",
-        "allowed-issuers",
-        "allowed-peer-issuers",
-        "allowed-dns-suffixes",
-        "allowed-snapshot-urls",
-        "platform-users",
-    ];
-
-    static OperatorOptions? Set(OperatorOptions options, string name, string value) =>
-        name switch
+    static Option<int> Number(string name, int defaultValue, int max, string description)
+    {
+        var flag = Flag(name, defaultValue, description);
+        flag.Validators.Add(result =>
         {
-            "default-image" => options with { DefaultImage = value },
-            "watch-namespaces" => options with { WatchNamespaces = List(value) },
-            "leader-elect" => bool.TryParse(value, out var elect) ? options with { LeaderElect = elect } : null,
-            "lease-namespace" => options with { LeaseNamespace = value },
-            "lease-name" => options with { LeaseName = value },
-            "identity" => options with { Identity = value },
-            "metrics-port" => Port(value) is { } port ? options with { MetricsPort = port } : null,
-            "health-port" => Port(value) is { } port ? options with { HealthPort = port } : null,
-            "workers" => int.TryParse(value, out var workers) && workers is > 0 and <= 64
-                ? options with
-                {
-                    Workers = workers,
-                }
-                : null,
-            "max-concurrent-rollouts" => int.TryParse(value, out var clusters) && clusters > 0
-                ? options with
-                {
-                    MaxConcurrentRollouts = clusters,
-                }
-                : null,
-            "log-level" => Enum.TryParse<LogLevel>(value, ignoreCase: true, out var level)
-                ? options with
-                {
-                    LogLevel = level,
-                }
-                : null,
-            "metrics-auth" => bool.TryParse(value, out var need) ? options with { MetricsAuth = need } : null,
-            "network-policies" => bool.TryParse(value, out var keep) ? options with { NetworkPolicies = keep } : null,
-            "monitoring-namespaces" => options with { MonitoringNamespaces = List(value) },
-            _ => Set(options.Platform, name, value) is { } platform ? options with { Platform = platform } : null,
-        };
-
-    static PlatformPolicy? Set(PlatformPolicy platform, string name, string value) =>
-        name switch
-        {
-            "allowed-issuers" => platform with { Issuers = Some(value) },
-            "allowed-peer-issuers" => platform with { PeerIssuers = List(value) },
-            "allowed-dns-suffixes" => platform with { DnsSuffixes = Some(value) },
-            "allowed-snapshot-urls" => platform with { SnapshotUrls = List(value) },
-            "platform-users" => bool.TryParse(value, out var users) ? platform with { PlatformUsers = users } : null,
-            _ => null,
-        };
-
-    static string[] List(string value) =>
-        value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-
-    /// <summary>None is no limit.</summary>
-    static string[]? Some(string value) => List(value) is { Length: > 0 } some ? some : null;
-
-    static int? Port(string value) => int.TryParse(value, out var port) && port is > 0 and < 65536 ? port : null;
+            if (result.Tokens is [.., var last] && !(int.TryParse(last.Value, out var n) && n >= 1 && n <= max))
+                result.AddError($"{name} cannot be \"{last.Value}\"; it must be between 1 and {max}");
+        });
+        return flag;
+    }
 }

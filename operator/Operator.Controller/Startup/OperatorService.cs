@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using k8s;
 using k8s.Models;
 using Operator.Core;
@@ -5,8 +6,12 @@ using Operator.Core;
 namespace Operator.Controller;
 
 /// <summary>The operator proper: caches from the start, work while it leads.</summary>
-sealed partial class OperatorService(OperatorOptions options, IHostApplicationLifetime lifetime, ILogger<OperatorService> log)
-    : BackgroundService
+sealed partial class OperatorService(
+    OperatorOptions options,
+    Meter clusterMeter,
+    IHostApplicationLifetime lifetime,
+    ILogger<OperatorService> log
+) : BackgroundService
 {
     volatile Caches? caches;
     volatile WatchHealth? health;
@@ -50,8 +55,10 @@ sealed partial class OperatorService(OperatorOptions options, IHostApplicationLi
         var caches = this.caches = new Caches(api, options.WatchNamespaces, queues, time, log, options.NetworkPolicies);
         health = new WatchHealth(caches.Reflectors, () => api.SinceSuccess, time);
         var metrics = new ClusterMetrics(caches.Clusters, caches.Schedules);
-        OperatorMetrics.Watch(metrics, caches.Reflectors, options.Workers);
-        LogStarting(typeof(OperatorService).Assembly.GetName().Version!.ToString(3),
+        metrics.Export(clusterMeter);
+        OperatorMetrics.MaxWorkers.Observe(() => options.Workers, OperatorMetrics.ControllerName);
+        LogStarting(
+            OperatorMetrics.Version,
             options.WatchNamespaces.Count == 0 ? "all namespaces" : string.Join(", ", options.WatchNamespaces),
             options.DefaultImage
         );
@@ -113,7 +120,7 @@ sealed partial class OperatorService(OperatorOptions options, IHostApplicationLi
         var (api, caches, queues, events, metrics, time) = parts;
         using var members = new MemberClient(time, MemberConnection.Open);
         var tokens = new LoginTokens(time);
-var statuses = new StatusClient(api, caches, fence);
+        var statuses = new StatusClient(api, caches, fence);
         var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(MemberConnection.Open));
         var fulls = new FullBackupRequester(api, members, agents, authentication, fence, time);
         var leadership = new NamespaceLeadership(
@@ -123,8 +130,7 @@ var statuses = new StatusClient(api, caches, fence);
             options.LeaderElect ? $"{options.LeaseNamespace}/{options.LeaseName}" : null,
             time
         );
-        IReconciler<T> Led<T>(IReconciler<T> inner)
-            where T : class, IKubernetesObject<V1ObjectMeta> => new NamespaceLeaderFilter<T>(inner, leadership, events);
+
         var controller = new StoreClusterController(
             new Observer(
                 api,
@@ -140,15 +146,7 @@ var statuses = new StatusClient(api, caches, fence);
                     ? new NetworkPolicyPeers(options.OwnNamespace, options.MonitoringNamespaces)
                     : null
             ),
-            new Executor(
-                api,
-                caches,
-                members,
-                authentication,
-                tokens,
-                events,
-                fence
-            ),
+            new Executor(api, caches, members, authentication, tokens, events, fence),
             new StatusWriter(statuses, events, log),
             new RevisionWriter(api, caches.Revisions, fence, events),
             tokens,
@@ -158,28 +156,24 @@ var statuses = new StatusClient(api, caches, fence);
             leadership.Own,
             log
         );
-        var notice = new FailureStatusWriter(api, fence, time);
+        var failures = new FailureStatusWriter(api, fence, time);
+        Task Run<T>(WorkQueue queue, ObjectCache<T> cache, IReconciler<T> reconciler, int workers = 1)
+            where T : class, IKubernetesObject<V1ObjectMeta> =>
+            new ReconcileLoop<T>(queue, cache, time, log, failures).RunAsync(
+                new NamespaceLeaderFilter<T>(reconciler, leadership, events),
+                workers,
+                fence.Lost
+            );
+        var restores = new StoreRestoreController(statuses, caches, agents, fulls, queues.Clusters.Add, events, time);
         await Task.WhenAll(
-            new ReconcileLoop<StoreCluster>(queues.Clusters, caches.Clusters, time, log, notice).RunAsync(
-                Led(controller),
-                options.Workers,
-                fence.Lost
+            Run(queues.Clusters, caches.Clusters, controller, options.Workers),
+            Run(queues.Backups, caches.Backups, new StoreBackupController(statuses, caches, agents, fulls, time)),
+            Run(
+                queues.Schedules,
+                caches.Schedules,
+                new StoreBackupScheduleController(api, caches, fence, events, time)
             ),
-            new ReconcileLoop<StoreBackup>(queues.Backups, caches.Backups, time, log, notice).RunAsync(
-                Led(new StoreBackupController(statuses, caches, agents, fulls, time)),
-                workers: 1,
-                fence.Lost
-            ),
-            new ReconcileLoop<StoreBackupSchedule>(queues.Schedules, caches.Schedules, time, log, notice).RunAsync(
-                Led(new StoreBackupScheduleController(api, caches, fence, events, time)),
-                workers: 1,
-                fence.Lost
-            ),
-            new ReconcileLoop<StoreRestore>(queues.Restores, caches.Restores, time, log, notice).RunAsync(
-                Led(new StoreRestoreController(statuses, caches, agents, fulls, queues.Clusters.Add, events, time)),
-                workers: 1,
-                fence.Lost
-            )
+            Run(queues.Restores, caches.Restores, restores)
         );
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Operator.Controller;
 using Operator.Core;
 using Xunit;
 

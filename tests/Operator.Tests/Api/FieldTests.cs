@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text.Json.Nodes;
 using k8s;
+using Operator.Controller;
 using Operator.Core;
 using Xunit;
 

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
+using Operator.Controller;
 using Operator.Core;
 using Xunit;
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using k8s;
+using Operator.Controller;
 using Operator.Core;
 using Xunit;
 

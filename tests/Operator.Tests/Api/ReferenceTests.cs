@@ -34,7 +34,14 @@ public sealed class ReferenceTests
         }
 
         page.Heading("## Flags of the operator");
-        page.Help(OperatorOptions.Usage);
+        page.Paragraph(OperatorCommand.Root.Description!);
+        foreach (var flag in OperatorOptions.Flags)
+        {
+            var value = flag.GetDefaultValue() is bool on ? $"{on}".ToLowerInvariant() : flag.GetDefaultValue();
+            page.Entry($"{flag.Name}={value}", "", flag.Description!);
+        }
+        foreach (var command in OperatorCommand.Root.Subcommands)
+            page.Entry($"store-operator {command.Name}", "", command.Description!);
         page.Heading("## Metrics of the operator");
         page.Paragraph("It has them at `/metrics`, port 8080.");
         foreach (var metric in Metrics())
@@ -72,7 +79,7 @@ public sealed class ReferenceTests
     {
         using var meter = new Meter(nameof(ReferenceTests));
         new ClusterMetrics(new(_ => null), new(_ => null)).Export(meter);
-        OperatorMetrics.Leading("store-operator", false);
+        OperatorMetrics.Leader.Observe(() => 0, "store-operator");
         var metrics = new List<Instrument>();
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using k8s;
 using k8s.Models;
+using Operator.Controller;
 using Operator.Core;
 using Xunit;
 
@@ -251,9 +252,8 @@ public sealed class ChartTests
         )
             .OfType<V1Deployment>()
             .Single();
-        var (options, error) = Controller.OperatorOptions.Parse(
-            [.. deployment.Spec.Template.Spec.Containers.Single().Args],
-            _ => null
+        var (options, error) = OperatorFlags.Parse([.. deployment.Spec.Template.Spec.Containers.Single().Args], _ =>
+            null
         );
         Assert.Null(error);
         Assert.Equal(["ClusterIssuer/peers"], options!.Platform.PeerIssuers);
@@ -329,7 +329,7 @@ public sealed class ChartTests
             .Single()
             .Spec.Template.Spec;
         Assert.Equal((true, null), (pod.SecurityContext.RunAsNonRoot, pod.SecurityContext.RunAsUser));
-        var (options, _) = Controller.OperatorOptions.Parse([.. pod.Containers.Single().Args], _ => null);
+        var (options, _) = OperatorFlags.Parse([.. pod.Containers.Single().Args], _ => null);
         Assert.True(options!.Platform.PlatformUsers);
     }
 

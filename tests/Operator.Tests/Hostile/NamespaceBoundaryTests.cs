@@ -9,7 +9,7 @@ namespace Operator.Tests;
 /// <summary>A StoreCluster may do what the edit role may do in its namespace, and nothing in other ones.</summary>
 public sealed class NamespaceBoundaryTests
 {
-    static readonly PlatformPolicy Default = OperatorOptions.Parse(["--default-image=a"], _ => null).Options!.Platform;
+    static readonly PlatformPolicy Default = OperatorFlags.Parse(["--default-image=a"], _ => null).Options!.Platform;
 
     [Theory]
     [InlineData(null, "https://files.internal/a.db", false)]
@@ -22,7 +22,7 @@ public sealed class NamespaceBoundaryTests
         bool mayBePrivate
     )
     {
-        var platform = OperatorOptions
+        var platform = OperatorFlags
             .Parse(["--default-image=a", $"--allowed-snapshot-urls={allowed}"], _ => null)
             .Options!.Platform;
         var restore = new RestoreSpec { Snapshot = new SnapshotSpec { Url = url } };
@@ -144,10 +144,13 @@ public sealed class NamespaceBoundaryTests
     [InlineData("orders.corp.example", true)]
     public void A_name_of_another_namespace_is_known_by_the_domain_of_this_Kubernetes(string name, bool isAllowed)
     {
-        var options = OperatorOptions.Parse(["--default-image=a"], _ => null).Options!;
-        var limits = options
-            .Within(["search store-system.svc.corp.example svc.corp.example corp.example", "options ndots:5"])
-            .Platform;
+        var options = OperatorFlags.Parse(["--default-image=a"], _ => null).Options!;
+        options.ResolverConfiguration =
+        [
+            "search store-system.svc.corp.example svc.corp.example corp.example",
+            "options ndots:5",
+        ];
+        var limits = options.Platform;
         Assert.Equal(isAllowed, limits.Objection(Balanced(name, allowed: null), name) is null);
     }
 

@@ -34,7 +34,7 @@ public sealed class MetricsTests : IDisposable
         };
         listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Add(instrument, value, tags));
         listener.SetMeasurementEventCallback<double>((instrument, value, tags, _) => Add(instrument, value, tags));
-        OperatorMetrics.Leading("metrics", leading: true);
+        OperatorMetrics.Leader.Observe(() => 1, "metrics");
         listener.Start();
     }
 
@@ -129,10 +129,7 @@ public sealed class MetricsTests : IDisposable
             );
         clusters.Upsert(world.Cluster());
         var metrics = new ClusterMetrics(clusters, schedules);
-        metrics.Backups.RecoverableUntil(
-            ObjectKey.Of(world.Cluster()),
-            world.View().RecoverableUntil
-        );
+        metrics.Record(ObjectKey.Of(world.Cluster()), rolloutRatio: null, world.View().RecoverableUntil);
         using var other = new Simulation();
         Scenario.Of("bootstrap").Play(other);
         metrics.Export(meter);
@@ -245,7 +242,7 @@ public sealed class MetricsTests : IDisposable
     {
         string[] types = ["Ready", "Available", "Stalled", "Degraded", "Reconciling"];
         var time = new FakeTimeProvider();
-        using var page = new ClusterMetricsExporter(meter.Name, time);
+        using var page = new ClusterMetricsExporter(meter, time);
         new ClusterMetrics(clusters, schedules).Export(meter);
         const int most = 500;
         for (var round = 0; round < 12; round++)

@@ -19,11 +19,29 @@ public sealed class OptionsTests
         Assert.Equal(("a/b:1", false, 2), (options.DefaultImage, options.LeaderElect, options.Workers));
     }
 
+    [Fact]
+    public void A_value_may_be_empty_and_the_last_of_a_repeated_flag_wins()
+    {
+        var (options, error) = Parse(
+            "--default-image=a",
+            "--allowed-issuers=",
+            "--workers=2",
+            "--leader-elect=true",
+            "--default-image=b",
+            "--workers=3",
+            "--leader-elect=false"
+        );
+        Assert.Null(error);
+        Assert.Equal(("b", 3, false), (options!.DefaultImage, options.Workers, options.LeaderElect));
+        Assert.Null(options.Platform.Issuers);
+    }
+
     [Theory]
     [InlineData("--default-image is missing")]
-    [InlineData("is no flag of store-operator", "--default-image=a", "--worker=2")]
+    [InlineData("--worker=2", "--default-image=a", "--worker=2")]
     [InlineData("--workers cannot be \"none\"", "--default-image=a", "--workers=none")]
-    [InlineData("flags are written --name=value", "--default-image", "a")]
+    [InlineData("between 1 and 64", "--default-image=a", "--workers=65")]
+    [InlineData("maybe", "--default-image=a", "--leader-elect=maybe")]
     public void A_wrong_flag_is_one_clear_line(string expected, params string[] args)
     {
         var (options, error) = Parse(args);
@@ -33,5 +51,5 @@ public sealed class OptionsTests
     }
 
     static (OperatorOptions? Options, string? Error) Parse(params string[] args) =>
-        OperatorOptions.Parse(args, _ => null);
+        OperatorFlags.Parse(args, _ => null);
 }

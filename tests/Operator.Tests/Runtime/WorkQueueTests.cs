@@ -1,6 +1,6 @@
-using Operator.Core;
 using Microsoft.Extensions.Time.Testing;
 using Operator.Controller;
+using Operator.Core;
 using Xunit;
 
 namespace Operator.Tests;

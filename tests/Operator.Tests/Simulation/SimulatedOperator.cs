@@ -96,12 +96,13 @@ sealed class SimulatedOperator : IDisposable
         events = new EventRecorder(api, "simulated", time, log);
         notice = new FailureStatusWriter(api, fence, time);
         var tokens = new LoginTokens(time);
-var statuses = new StatusClient(api, caches, fence);
+        var statuses = new StatusClient(api, caches, fence);
         var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(Dial));
         var fulls = new FullBackupRequester(api, members, agents, authentication, fence, time);
         backups = new StoreBackupController(statuses, caches, agents, fulls, time);
         schedules = new StoreBackupScheduleController(api, caches, fence, events, time);
-        restores = new StoreRestoreController(statuses,
+        restores = new StoreRestoreController(
+            statuses,
             caches,
             agents,
             fulls,
@@ -123,15 +124,7 @@ var statuses = new StatusClient(api, caches, fence);
                 platform ?? new PlatformPolicy(),
                 neighbours
             ),
-            new Executor(
-                api,
-                caches,
-                members,
-                authentication,
-                tokens,
-                events,
-                fence
-            ),
+            new Executor(api, caches, members, authentication, tokens, events, fence),
             new StatusWriter(statuses, events, log),
             new RevisionWriter(api, caches.Revisions, fence, events),
             tokens,
@@ -241,7 +234,10 @@ var statuses = new StatusClient(api, caches, fence);
                 Schedule(
                     due,
                     key,
-                    now + ExponentialBackoff.Delay(failures[(typeof(T), key)] = failures.GetValueOrDefault((typeof(T), key)) + 1)
+                    now
+                        + ExponentialBackoff.Delay(
+                            failures[(typeof(T), key)] = failures.GetValueOrDefault((typeof(T), key)) + 1
+                        )
                 );
         }
     }

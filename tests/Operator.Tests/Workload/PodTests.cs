@@ -1,5 +1,6 @@
 using k8s;
 using k8s.Models;
+using Operator.Controller;
 using Operator.Core;
 using Xunit;
 

@@ -1,0 +1,22 @@
+using k8s;
+using k8s.Models;
+
+namespace Operator.Controller;
+
+/// <summary>Skips objects in namespaces that another installation manages, and records an event.</summary>
+sealed class NamespaceLeaderFilter<T>(IReconciler<T> inner, NamespaceLeadership leadership, EventRecorder events)
+    : IReconciler<T>
+    where T : class, IKubernetesObject<V1ObjectMeta>
+{
+    static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(10);
+
+    public async Task<Result> ReconcileAsync(T entity, CancellationToken cancellation)
+    {
+        if (await leadership.ObjectionAsync(entity.Metadata.NamespaceProperty, cancellation) is not { } objection)
+            return await inner.ReconcileAsync(entity, cancellation);
+        events.Warning(entity, "AnotherOperator", objection);
+        return Result.After(LookAgain);
+    }
+
+    public void Forget(ObjectKey key) => inner.Forget(key);
+}

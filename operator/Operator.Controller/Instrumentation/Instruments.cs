@@ -1,0 +1,52 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+
+namespace Operator.Controller;
+
+/// <summary>A counter whose label names are declared once. Callers pass the label values in the same order.</summary>
+sealed class CounterVec(Meter meter, string name, string help, params string[] labels)
+{
+    readonly Counter<long> counter = meter.CreateCounter<long>(name, null, help);
+
+    public void Increment(params string[] values) => counter.Add(1, Tags.Of(labels, values));
+
+    /// <summary>Exports the series as 0. Otherwise it would start at 1, and rate() would miss that increment.</summary>
+    public void Initialize(params string[] values) => counter.Add(0, Tags.Of(labels, values));
+}
+
+/// <summary>A histogram of durations in seconds.</summary>
+sealed class HistogramVec(Meter meter, string name, string help, double[] buckets, params string[] labels)
+{
+    readonly Histogram<double> histogram = meter.CreateHistogram<double>(
+        name,
+        null,
+        help,
+        null,
+        new() { HistogramBucketBoundaries = buckets }
+    );
+
+    public void Record(TimeSpan time, params string[] values) =>
+        histogram.Record(time.TotalSeconds, Tags.Of(labels, values));
+}
+
+/// <summary>A gauge whose series are computed by callbacks at each scrape.</summary>
+sealed class GaugeVec
+{
+    readonly ConcurrentDictionary<string, Func<Measurement<double>>> series = new();
+    readonly string[] labels;
+
+    public GaugeVec(Meter meter, string name, string help, params string[] labels)
+    {
+        this.labels = labels;
+        meter.CreateObservableGauge(name, () => series.Values.Select(measure => measure()), null, help);
+    }
+
+    public void Observe(Func<double> value, params string[] values) =>
+        series[string.Join('\n', values)] = () => new(value(), Tags.Of(labels, values));
+}
+
+static class Tags
+{
+    public static KeyValuePair<string, object?>[] Of(IEnumerable<string> labels, IEnumerable<string> values) =>
+        [.. labels.Zip(values, KeyValuePair.Create<string, object?>)];
+}

@@ -1,0 +1,31 @@
+using System.Diagnostics.Metrics;
+using k8s;
+using k8s.Models;
+
+namespace Operator.Controller;
+
+/// <summary>Declares gauges that have series for each cached object. A null value has no series.</summary>
+/// <param name="identity">The values of <paramref name="identityLabels"/>, which follow the label namespace.</param>
+sealed class ObjectGauges<T>(Meter meter, ObjectCache<T> cache, string[] identityLabels, Func<T, string[]> identity)
+    where T : class, IKubernetesObject<V1ObjectMeta>
+{
+    public void Add(string name, string help, Func<T, double?> value) =>
+        Add(name, help, [], item => [(value(item), [])]);
+
+    public void Add(
+        string name,
+        string help,
+        string[] labels,
+        Func<T, IEnumerable<(double? Value, string[] Labels)>> of
+    )
+    {
+        string[] names = ["namespace", .. identityLabels, .. labels];
+        IEnumerable<Measurement<double>> Measure() =>
+            from item in cache.All
+            from series in of(item)
+            where series.Value is not null
+            let tags = Tags.Of(names, [item.Namespace(), .. identity(item), .. series.Labels])
+            select new Measurement<double>(series.Value!.Value, tags);
+        meter.CreateObservableGauge($"storeoperator_{name}", Measure, null, help);
+    }
+}
