@@ -17,14 +17,14 @@ public readonly partial record struct Quantity(string Text)
     public const string Pattern = @"^\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$";
 
     /// <summary>Longer ones say nothing more, and cost time to compute.</summary>
-    public const int LengthMost = 32;
+    public const int MaxLength = 32;
 
     /// <summary>Kubernetes caps larger quantities at 2^63-1.</summary>
     const double MaxValue = 9.3e18;
 
     /// <summary>Whether Kubernetes reads it as a quantity, and as one that it does not cut off.</summary>
     public bool IsValid =>
-        Text.Length <= LengthMost
+        Text.Length <= MaxLength
         && Syntax().Match(Text) is { Success: true, Groups: [var all, var number, _, var suffix, ..] }
         && all.Length == Text.Length
         && double.Parse(number.ValueSpan, CultureInfo.InvariantCulture) * Factor(suffix.Value) <= MaxValue;

@@ -11,7 +11,7 @@ public static class LabelText
 
     public const string ValueLike = "payments";
 
-    public const int ValueMost = 63;
+    public const int MaxValueLength = 63;
 
     /// <summary>For labels and annotations: excludes the keys by which the operator finds its objects.</summary>
     public const string UserKeys =

@@ -3,7 +3,7 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Turns the planner's wishes for certificates into Secrets.</summary>
+/// <summary>Builds the Secrets, with new keys and certificates, that the planner requests.</summary>
 static class CertificateSecretBuilder
 {
     /// <summary>A new authority, alone or beside the one that it is to replace.</summary>

@@ -6,7 +6,7 @@ namespace Operator.Controller;
 /// add ten to every new cluster.</summary>
 static class CertificateEvents
 {
-    public static void Tell(EventRecorder events, StoreCluster cluster, Step step)
+    public static void Record(EventRecorder events, StoreCluster cluster, Step step)
     {
         switch (step)
         {

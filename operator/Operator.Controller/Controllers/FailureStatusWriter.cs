@@ -4,14 +4,14 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Says in an object's status why it is not looked after, where its controller cannot: it cannot be read, or a
-/// pass over it ended unexpectedly.</summary>
+/// <summary>Reports in an object's status that it cannot be decoded, or that its reconcile threw an exception. It
+/// patches raw JSON, since the typed object may be unavailable.</summary>
 sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
 {
-    const int MessageMost = 1024;
+    const int MaxMessageLength = 1024;
 
     /// <summary>More than the operator writes; a tenant may write thousands.</summary>
-    const int ConditionsMost = 50;
+    const int MaxConditions = 50;
 
     public async Task<ApiError?> WriteAsync<T>(ObjectKey key, Reason reason, string why, CancellationToken cancellation)
         where T : class
@@ -20,7 +20,7 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
         if (there.Error is { } error)
             return error.NotFound ? null : error;
         using var document = there.Value!;
-        var message = why.Length <= MessageMost ? why : why[..MessageMost];
+        var message = why.Length <= MaxMessageLength ? why : why[..MaxMessageLength];
         var before = ConditionsOf(document.RootElement);
         var types = TypesOf(typeof(T));
         var generation = document.RootElement.GetProperty("metadata").GetProperty("generation").GetInt64();
@@ -28,13 +28,13 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
             before is [var first, ..]
             && first["observedGeneration"]?.ToJsonString() == $"{generation}"
             && types.All(type =>
-                Find(before, type) is { } old && Says(old, "reason", $"{reason}") && Says(old, "message", message)
+                Find(before, type) is { } old && Has(old, "reason", $"{reason}") && Has(old, "message", message)
             )
         )
             return null;
         var now = time.GetUtcNow().UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", null);
         var conditions = before
-            .Where(old => !types.Append(ConditionTypes.Reconciling).Any(type => Says(old, "type", type)))
+            .Where(old => !types.Append(ConditionTypes.Reconciling).Any(type => Has(old, "type", type)))
             .Select(old => old.DeepClone());
         var notices = types.Select(type => Condition(type, reason, message, Find(before, type), generation, now));
         var status = new JsonObject
@@ -69,16 +69,16 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
             [
                 .. conditions
                     .EnumerateArray()
-                    .Take(ConditionsMost)
+                    .Take(MaxConditions)
                     .Select(condition => JsonObject.Create(condition))
                     .OfType<JsonObject>(),
             ]
             : [];
 
     static JsonObject? Find(List<JsonObject> conditions, string type) =>
-        conditions.FirstOrDefault(condition => Says(condition, "type", type));
+        conditions.FirstOrDefault(condition => Has(condition, "type", type));
 
-    static bool Says(JsonObject condition, string field, string text) =>
+    static bool Has(JsonObject condition, string field, string text) =>
         condition[field] is JsonValue value && value.TryGetValue<string>(out var said) && said == text;
 
     static JsonObject Condition(
@@ -99,7 +99,7 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
             ["message"] = message,
             ["observedGeneration"] = generation,
             ["lastTransitionTime"] =
-                before is not null && Says(before, "status", status)
+                before is not null && Has(before, "status", status)
                     ? before["lastTransitionTime"]?.DeepClone() ?? now
                     : now,
         };

@@ -6,7 +6,7 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Workers that take keys off the queue and have the controller reconcile them.</summary>
+/// <summary>Workers that take keys from a queue, reconcile their objects, and requeue them.</summary>
 /// <param name="notice">Writes into the status of an entity what no controller can; nobody does when it is
 /// null.</param>
 sealed partial class ReconcileLoop<T>(
@@ -18,7 +18,7 @@ sealed partial class ReconcileLoop<T>(
 )
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
-    static readonly TimeSpan PassMost = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan ReconcileTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Until there may be room for one more pass that takes long.</summary>
     static readonly TimeSpan Later = TimeSpan.FromSeconds(2);
@@ -73,7 +73,7 @@ sealed partial class ReconcileLoop<T>(
     {
         try
         {
-            await PassAsync(controller, key, cancellation);
+            await ReconcileAsync(controller, key, cancellation);
         }
         finally
         {
@@ -81,7 +81,7 @@ sealed partial class ReconcileLoop<T>(
         }
     }
 
-    async Task PassAsync(IReconciler<T> controller, ObjectKey key, CancellationToken cancellation)
+    async Task ReconcileAsync(IReconciler<T> controller, ObjectKey key, CancellationToken cancellation)
     {
         if (store.UnreadableAt(key) is { } flaw)
         {
@@ -102,7 +102,7 @@ sealed partial class ReconcileLoop<T>(
         OperatorMetrics.ReconcileStarted();
         try
         {
-            using var limit = new CancellationTokenSource(PassMost, time);
+            using var limit = new CancellationTokenSource(ReconcileTimeout, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
             var result = await controller.ReconcileAsync(entity, either.Token);
             OperatorMetrics.ReconcileFinished(
@@ -126,7 +126,7 @@ sealed partial class ReconcileLoop<T>(
         catch (Exception failure)
         {
             // One object's bad luck must not take the others' worker with it.
-            LogPassFailed(failure, key);
+            LogReconcileFailed(failure, key);
             if (failure is OperationCanceledException)
                 OperatorMetrics.Timeouts.Increment(OperatorMetrics.ControllerName);
             var unexpected = failure is not (HttpRequestException or IOException or OperationCanceledException);
@@ -146,15 +146,15 @@ sealed partial class ReconcileLoop<T>(
                 await NoteAsync(
                     key,
                     Reason.ReconcileFailed,
-                    $"the operator cannot look after this object, and tries again: {Words(failure)}",
+                    $"the operator cannot look after this object, and tries again: {Describe(failure)}",
                     cancellation
                 );
         }
     }
 
-    static string Words(Exception failure) =>
+    static string Describe(Exception failure) =>
         failure is OperationCanceledException
-            ? $"a pass took longer than {PassMost.TotalSeconds:0} s"
+            ? $"a pass took longer than {ReconcileTimeout.TotalSeconds:0} s"
             : failure.Message;
 
     /// <summary>A refusal is tried again: nothing else tells the object's owner.</summary>
@@ -201,7 +201,7 @@ sealed partial class ReconcileLoop<T>(
     }
 
     [LoggerMessage(LogLevel.Error, "{Cluster}: the pass failed unexpectedly")]
-    partial void LogPassFailed(Exception failure, ObjectKey cluster);
+    partial void LogReconcileFailed(Exception failure, ObjectKey cluster);
 
     [LoggerMessage(LogLevel.Warning, "{Kind} {Entity}: {Error}; it is tried again")]
     partial void LogRefused(string kind, ObjectKey entity, string error);

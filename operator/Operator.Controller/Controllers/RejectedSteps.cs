@@ -3,7 +3,7 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Remembers which steps of a cluster were refused, so that the planner goes on without them.</summary>
+/// <summary>Remembers the rejected steps of each cluster, so that the planner continues without them.</summary>
 sealed class RejectedSteps
 {
     /// <summary>What is still wanted is tried again long before. The rest was taken back by somebody.</summary>

@@ -2,32 +2,29 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Whose turn it is to take up what a new operator brings (<see cref="RolloutThrottle"/>). It is forgotten with the
-/// process: who has begun goes on, and as many more may begin.</summary>
-/// <remarks>
-/// A cluster that is not done in time is late. It goes on, and nobody waits for it, because its members may never get
-/// ready by their tenant's wish. It can also be late because the new image is bad. So until one cluster is done, a late
-/// one makes room for one other at a time.
-/// </remarks>
-/// <param name="clustersMost">That are updated at a time.</param>
-sealed class RolloutLimiter(int clustersMost, TimeProvider time)
+/// <summary>Limits how many clusters are updated at once after an operator upgrade. The slots are held in memory: after
+/// a restart, rollouts in progress continue, and as many more may start.</summary>
+/// <remarks>A late rollout frees its slot, because its tenant may keep its members unready forever. It may also be late
+/// because the new image is bad, so until one rollout has succeeded, only one more starts at a time.</remarks>
+/// <param name="maxClusters">That are updated at a time.</param>
+sealed class RolloutLimiter(int maxClusters, TimeProvider time)
 {
     /// <summary>Three members take a minute or two.</summary>
     static readonly TimeSpan LateAfter = TimeSpan.FromMinutes(5);
 
     /// <summary>Then it has to wait for another turn, if nothing of it has begun.</summary>
-    static readonly TimeSpan TurnMost = TimeSpan.FromHours(1);
+    static readonly TimeSpan SlotTimeout = TimeSpan.FromHours(1);
 
     readonly Lock gate = new();
 
     /// <summary>Timestamps: the wall clock may be set meanwhile.</summary>
-    readonly Dictionary<ObjectKey, long> turns = [];
+    readonly Dictionary<ObjectKey, long> slots = [];
     bool isProven;
 
     public bool Has(ObjectKey key)
     {
         lock (gate)
-            return turns.ContainsKey(key);
+            return slots.ContainsKey(key);
     }
 
     /// <param name="waits">It would be updated if it had a turn.</param>
@@ -38,39 +35,39 @@ sealed class RolloutLimiter(int clustersMost, TimeProvider time)
         lock (gate)
         {
             var now = time.GetTimestamp();
-            foreach (var (old, _) in turns.Where(turn => time.GetElapsedTime(turn.Value, now) >= TurnMost).ToList())
-                turns.Remove(old);
+            foreach (var (old, _) in slots.Where(slot => time.GetElapsedTime(slot.Value, now) >= SlotTimeout).ToList())
+                slots.Remove(old);
             if (isDone)
-                isProven |= turns.Remove(key);
-            if (!waits || turns.ContainsKey(key))
+                isProven |= slots.Remove(key);
+            if (!waits || slots.ContainsKey(key))
                 return false;
-            var inTime = turns
-                .Where(turn => time.GetElapsedTime(turn.Value, now) < LateAfter)
-                .Select(turn => turn.Key)
+            var inTime = slots
+                .Where(slot => time.GetElapsedTime(slot.Value, now) < LateAfter)
+                .Select(slot => slot.Key)
                 .ToList();
-            var most = isProven || inTime.Count == turns.Count ? clustersMost : 1;
-            if (inTime.Count >= most && !TryMakeRoom(key.Namespace, inTime))
+            var most = isProven || inTime.Count == slots.Count ? maxClusters : 1;
+            if (inTime.Count >= most && !TryPreempt(key.Namespace, inTime))
                 return false;
-            turns.Add(key, now);
+            slots.Add(key, now);
             return true;
         }
     }
 
     /// <summary>The first of a namespace goes before the second of another one, whose clusters may never get done.
     /// Those that have begun go on all the same.</summary>
-    bool TryMakeRoom(string @namespace, List<ObjectKey> inTime)
+    bool TryPreempt(string @namespace, List<ObjectKey> inTime)
     {
-        if (turns.Keys.Any(key => key.Namespace == @namespace))
+        if (slots.Keys.Any(key => key.Namespace == @namespace))
             return false;
-        var most = inTime.MaxBy(key => (CountOf(key.Namespace), turns[key]));
-        return CountOf(most.Namespace) > 1 && turns.Remove(most);
+        var most = inTime.MaxBy(key => (CountOf(key.Namespace), slots[key]));
+        return CountOf(most.Namespace) > 1 && slots.Remove(most);
 
-        int CountOf(string its) => turns.Keys.Count(key => key.Namespace == its);
+        int CountOf(string its) => slots.Keys.Count(key => key.Namespace == its);
     }
 
     public void Forget(ObjectKey key)
     {
         lock (gate)
-            turns.Remove(key);
+            slots.Remove(key);
     }
 }

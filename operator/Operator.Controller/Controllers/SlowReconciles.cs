@@ -1,20 +1,18 @@
 namespace Operator.Controller;
 
-/// <summary>Passes that take long go on beside the workers: members that accept connections and never answer cost their
-/// own StoreCluster time, and nobody else.</summary>
+/// <summary>Moves slow reconciles off the workers, so that unresponsive members delay only their own
+/// StoreCluster.</summary>
 /// <remarks>
-/// 1. a pass has taken a quarter of a second; its worker leaves it to itself here and takes the next key;
-/// 2. whoever was slow the last time is left to itself from the beginning, until it is quick again;
-/// 3. there is room for so many, and for fewer of one namespace. A key that finds none comes again later, and no worker
-/// waits for it: a pass that has already begun is broken off;
-/// 4. the first of a namespace finds room also beside these. Otherwise a tenant with a few namespaces would have the
-/// passes of others broken off again and again.
+/// 1. After 250 ms, a reconcile continues in the background, and its worker takes the next key.
+/// 2. A key that was slow starts in the background, until it is fast again.
+/// 3. Background reconciles are limited in total and per namespace. One that finds no slot is canceled and requeued.
+/// 4. The first of each namespace may use reserved slots, so that a tenant with a few namespaces cannot starve others.
 /// </remarks>
 sealed class SlowReconciles(TimeProvider time)
 {
-    const int Most = 64,
-        MostOfNamespace = 16,
-        MostWithFirst = 128;
+    const int MaxRunning = 64,
+        MaxPerNamespace = 16,
+        MaxWithReserve = 128;
 
     static readonly TimeSpan Quick = TimeSpan.FromMilliseconds(250);
 
@@ -26,7 +24,7 @@ sealed class SlowReconciles(TimeProvider time)
     public bool HasToWait(ObjectKey key)
     {
         lock (gate)
-            return known.Contains(key) && !HasRoom(key);
+            return known.Contains(key) && !HasCapacity(key);
     }
 
     /// <summary>Returns when the worker may go on: the pass has ended, or goes on by itself.</summary>
@@ -35,14 +33,14 @@ sealed class SlowReconciles(TimeProvider time)
     public async Task<bool> RunAsync(ObjectKey key, Func<CancellationToken, Task> begin, CancellationToken cancellation)
     {
         var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var pass = begin(end.Token);
+        var reconcile = begin(end.Token);
         bool slow;
         lock (gate)
             slow = known.Contains(key);
         if (!slow)
         {
-            await pass.WaitAsync(Quick, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (pass.IsCompleted)
+            await reconcile.WaitAsync(Quick, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (reconcile.IsCompleted)
             {
                 end.Dispose();
                 return true;
@@ -52,15 +50,15 @@ sealed class SlowReconciles(TimeProvider time)
         lock (gate)
         {
             known.Add(key);
-            if (HasRoom(key))
+            if (HasCapacity(key))
             {
-                running[key] = EndAsync(key, pass, end);
+                running[key] = EndAsync(key, reconcile, end);
                 return true;
             }
         }
 
         await end.CancelAsync();
-        await pass.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await reconcile.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         end.Dispose();
         return false;
     }
@@ -72,18 +70,18 @@ sealed class SlowReconciles(TimeProvider time)
             return Task.WhenAll([.. running.Values]);
     }
 
-    bool HasRoom(ObjectKey key)
+    bool HasCapacity(ObjectKey key)
     {
         var ofNamespace = running.Keys.Count(other => other.Namespace == key.Namespace);
-        return ofNamespace < MostOfNamespace && running.Count < (ofNamespace == 0 ? MostWithFirst : Most);
+        return ofNamespace < MaxPerNamespace && running.Count < (ofNamespace == 0 ? MaxWithReserve : MaxRunning);
     }
 
-    async Task EndAsync(ObjectKey key, Task pass, CancellationTokenSource end)
+    async Task EndAsync(ObjectKey key, Task reconcile, CancellationTokenSource end)
     {
         var started = time.GetTimestamp();
         // Not within the lock that the caller holds.
         await Task.Yield();
-        await pass.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await reconcile.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         end.Dispose();
         lock (gate)
         {

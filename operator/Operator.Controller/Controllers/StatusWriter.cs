@@ -19,12 +19,12 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
             return null;
         if (await statuses.WriteAsync(cluster with { Status = status }, cancellation) is { } unwritten)
             return unwritten;
-        Tell(cluster, status);
+        RecordEvents(cluster, status);
         return null;
     }
 
     /// <summary>Records events for the changes that users look for in <c>kubectl describe</c>.</summary>
-    void Tell(StoreCluster cluster, StoreClusterStatus status)
+    void RecordEvents(StoreCluster cluster, StoreClusterStatus status)
     {
         if (Changed(cluster, status, ConditionTypes.Ready) is { } ready)
         {
@@ -32,7 +32,7 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
             // A pod's fault often passes on retry, so it is a warning only once it stalls the cluster.
             var reason = Reasons.Of(ready);
             if (reason.Class != ReasonClass.NeedsAction || status.Members?.Any(one => one.Reason == reason) != true)
-                Tell(cluster, ready);
+                RecordEvents(cluster, ready);
             if (reason == Reason.ClusterIdConflict)
                 OperatorMetrics.Violations.Increment(OperatorMetrics.OneIdentity);
         }
@@ -53,16 +53,16 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
                 $"{removed.Name} was removed ({removed.Reason}): {removed.Message}"
             );
         if (Changed(cluster, status, ConditionTypes.CertificatesReady) is { } tls && Reasons.Of(tls).IsFault)
-            Tell(cluster, tls);
+            RecordEvents(cluster, tls);
         if (Changed(cluster, status, ConditionTypes.BackupReady) is { Status: not "Unknown" } backups)
-            Tell(cluster, backups);
+            RecordEvents(cluster, backups);
         if (Changed(cluster, status, ConditionTypes.AuthReady) is { Status: not "Unknown" } auth)
-            Tell(cluster, auth);
+            RecordEvents(cluster, auth);
         if (cluster.Status?.Auth is not null && status.Auth is null)
             events.Record(cluster, Reason.AuthDisabled, "authentication is off");
     }
 
-    void Tell(StoreCluster cluster, V1Condition condition) =>
+    void RecordEvents(StoreCluster cluster, V1Condition condition) =>
         events.Record(cluster, Reasons.Of(condition), condition.Message);
 
     /// <summary>Null when it says what it said before.</summary>

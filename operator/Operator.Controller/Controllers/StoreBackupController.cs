@@ -24,7 +24,7 @@ sealed class StoreBackupController(
         if (isFinal || entity.Metadata.DeletionTimestamp is not null)
             return Result.Done;
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
-            return Result.After(VeleroRestoreGuard.LooksAgain);
+            return Result.After(VeleroRestoreGuard.PollInterval);
         var (own, key) = (
             ObjectKey.Of(entity),
             new ObjectKey(entity.Metadata.NamespaceProperty, entity.Status?.Cluster ?? entity.Spec.Cluster)

@@ -67,11 +67,11 @@ sealed class StoreBackupScheduleController(
     )
     {
         fence.Require();
-        var answer = await api.CreateAsync(wanted, cancellation);
-        if (answer.Error is { Conflict: true })
-            answer = await api.GetAsync<StoreBackup>(ObjectKey.Of(wanted), cancellation);
-        if (answer.Value is not { } there)
-            return answer.Error;
+        var response = await api.CreateAsync(wanted, cancellation);
+        if (response.Error is { Conflict: true })
+            response = await api.GetAsync<StoreBackup>(ObjectKey.Of(wanted), cancellation);
+        if (response.Value is not { } there)
+            return response.Error;
         if (!Owns(schedule, there))
             return new ForeignBackupError();
         caches.Backups.Upsert(there);

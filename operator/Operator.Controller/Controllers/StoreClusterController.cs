@@ -70,7 +70,7 @@ sealed partial class StoreClusterController(
         if (step is Step.Journal)
         {
             Measure(entity.Status?.Operation, status.Operation, view.ObservedAt);
-            CertificateEvents.Tell(events, entity, step);
+            CertificateEvents.Record(events, entity, step);
             errors.TryRemove(key, out _);
             return Result.Soon;
         }
@@ -113,7 +113,7 @@ sealed partial class StoreClusterController(
         OperatorMetrics.Steps.Increment(step.GetType().Name, error is null ? "success" : "error");
         if (error is null)
         {
-            CertificateEvents.Tell(events, entity, step);
+            CertificateEvents.Record(events, entity, step);
             errors.TryRemove(key, out _);
             refused.Remove(key, step);
             // The same step again: the caches do not show yet what it did.

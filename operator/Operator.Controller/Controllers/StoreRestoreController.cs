@@ -28,7 +28,7 @@ sealed class StoreRestoreController(
         if (isFinal || entity.Metadata.DeletionTimestamp is not null)
             return Result.Done;
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
-            return Result.After(VeleroRestoreGuard.LooksAgain);
+            return Result.After(VeleroRestoreGuard.PollInterval);
         var (own, key) = (ObjectKey.Of(entity), new ObjectKey(entity.Metadata.NamespaceProperty, entity.Spec.Cluster));
         var pods = caches.MembersPods(key);
         var around = new RestoreContext(
@@ -48,7 +48,7 @@ sealed class StoreRestoreController(
             if (await statuses.WriteAsync(entity with { Status = run.Status }, cancellation) is { } unwritten)
                 return unwritten;
             if (run.Status.Phase != entity.Status?.Phase)
-                Tell(around.Cluster, entity, run.Status);
+                RecordEvent(around.Cluster, entity, run.Status);
             if (run.Status.Phase == StoreRestoreStatus.Restoring)
                 wake(key);
         }
@@ -80,7 +80,7 @@ sealed class StoreRestoreController(
             .FirstOrDefault();
 
     /// <summary>To the StoreCluster, as that is what people look at when it does not serve.</summary>
-    void Tell(StoreCluster? cluster, StoreRestore restore, StoreRestoreStatus status)
+    void RecordEvent(StoreCluster? cluster, StoreRestore restore, StoreRestoreStatus status)
     {
         if (cluster is null || !(status.UnderWay || status.Ended))
             return;

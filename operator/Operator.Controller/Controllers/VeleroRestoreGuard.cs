@@ -3,14 +3,14 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Velero makes an object first, and then writes the status that it had. Whoever writes one in between keeps
-/// it from that.</summary>
+/// <summary>Delays the first status write to an object that Velero has restored. Velero writes the saved status after
+/// it creates the object, and a write in between would make that fail.</summary>
 static class VeleroRestoreGuard
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
-    public static readonly TimeSpan LooksAgain = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
     public static bool AwaitsStatus(V1ObjectMeta metadata, string? phase, DateTimeOffset now) =>
-        phase is null && Labels.IsRestoredByVelero(metadata) && now.UtcDateTime - metadata.CreationTimestamp < Patience;
+        phase is null && Labels.IsRestoredByVelero(metadata) && now.UtcDateTime - metadata.CreationTimestamp < MaxWait;
 }

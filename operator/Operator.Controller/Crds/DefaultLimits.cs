@@ -7,9 +7,9 @@ namespace Operator.Controller;
 /// added tomorrow is bounded without anybody thinking of it.</summary>
 static class DefaultLimits
 {
-    public const int ItemsMost = 64,
-        EntriesMost = 64,
-        TextMost = 4096;
+    public const int MaxItems = 64,
+        MaxEntries = 64,
+        MaxLength = 4096;
 
     /// <summary>Adds them to a spec's schema, in place.</summary>
     public static void Add(JsonObject schema)
@@ -17,14 +17,14 @@ static class DefaultLimits
         switch ((string?)schema["type"])
         {
             case "array":
-                schema.TryAdd("maxItems", ItemsMost);
+                schema.TryAdd("maxItems", MaxItems);
                 Add(schema["items"]!.AsObject());
                 break;
             case "string" when schema["enum"] is null:
-                schema.TryAdd("maxLength", TextMost);
+                schema.TryAdd("maxLength", MaxLength);
                 break;
             case "object" when schema["additionalProperties"] is JsonObject entries:
-                schema.TryAdd("maxProperties", EntriesMost);
+                schema.TryAdd("maxProperties", MaxEntries);
                 Add(entries);
                 break;
             case "object":

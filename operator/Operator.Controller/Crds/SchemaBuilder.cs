@@ -67,7 +67,7 @@ static class SchemaBuilder
             if (LabelText.KeyRule(name) is { } keys)
                 Add(schema, keys);
             if (LabelText.IsLabels(name))
-                Pattern(entry, LabelText.Value, LabelText.ValueLike, LabelText.ValueMost);
+                Pattern(entry, LabelText.Value, LabelText.ValueLike, LabelText.MaxValueLength);
         }
 
         if (property.GetCustomAttribute<ListMapAttribute>() is { } map)
@@ -187,7 +187,7 @@ static class SchemaBuilder
             ),
             ["minimum"] = 0,
             ["pattern"] = Quantity.Pattern,
-            ["maxLength"] = Quantity.LengthMost,
+            ["maxLength"] = Quantity.MaxLength,
             ["x-kubernetes-int-or-string"] = true,
         };
 

@@ -4,8 +4,8 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Carries out a step about authentication, with the passwords as the Secrets hold them now: should they
-/// differ from those that the step was decided from, the next pass finds out and sets things right.</summary>
+/// <summary>Executes authentication steps with the passwords that the Secrets hold now. If they changed after the step
+/// was planned, the next reconcile corrects it.</summary>
 sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginTokens tokens)
 {
     public async Task<ReconcileError?> ExecuteAsync(

@@ -22,13 +22,13 @@ sealed class Caches
         bool networkPolicies = false
     )
     {
-        var room = CacheQuota.OfProcess();
+        var quota = CacheQuota.OfProcess();
         // No namespace listed means all of them, with one watch a kind.
         foreach (var scope in namespaces.Count == 0 ? [null] : namespaces.Select(name => (string?)name))
         {
             void Watch<T>(ObjectCache<T> store, WorkQueue queue, string? labels = null)
                 where T : class, IKubernetesObject<V1ObjectMeta> =>
-                reflectors.Add(new Reflector<T>(api, scope, labels, store, queue.Add, time, log, room));
+                reflectors.Add(new Reflector<T>(api, scope, labels, store, queue.Add, time, log, quota));
             void WatchOwned<T>(ObjectCache<T> store)
                 where T : class, IKubernetesObject<V1ObjectMeta> =>
                 Watch(store, queues.Clusters, Labels.ManagedByOperator);

@@ -29,7 +29,7 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
     );
 
     /// <summary>Far more than can end while an answer is on its way.</summary>
-    const int EndsMost = 1000;
+    const int MaxTombstones = 1000;
 
     readonly Lock gate = new();
 
@@ -84,7 +84,7 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
     }
 
     /// <summary>Whether some could be read if there were room for them.</summary>
-    public bool LacksRoom => unreadable.Values.Any(flaw => flaw.LacksRoom);
+    public bool OverQuota => unreadable.Values.Any(flaw => flaw.OverQuota);
 
     /// <summary>Notes an object that cannot be read, unless a newer version of it is there already. Where there is no
     /// room for it, the version before goes, too: our own writes put it there. Of a StoreCluster and its like it stays:
@@ -99,7 +99,7 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
                 || (ends.TryGetValue(flaw.Key, out var end) && end >= version)
             )
                 return;
-            if (flaw.LacksRoom && there is not null && !ObjectReader.IsCustom<T>())
+            if (flaw.OverQuota && there is not null && !ObjectReader.IsCustom<T>())
                 snapshot = Drop(snapshot, flaw.Key, there);
             unreadable = unreadable.SetItem(flaw.Key, flaw);
         }
@@ -184,7 +184,7 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
     {
         unreadable = unreadable.Remove(key);
         ends[key] = version;
-        if (ends.Count > EndsMost)
+        if (ends.Count > MaxTombstones)
             ends.Remove(ends.MinBy(end => end.Value).Key);
     }
 

@@ -16,13 +16,13 @@ sealed partial class Reflector<T>(
     Action<ObjectKey> changed,
     TimeProvider time,
     ILogger log,
-    CacheQuota? room = null
+    CacheQuota? quota = null
 ) : IReflector
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
     /// <summary>Bookmarks come about once a minute where anything is written at all; a watch without a line for 90 s is
     /// opened anew.</summary>
-    public static readonly TimeSpan IdleMost = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(90);
 
     readonly TaskCompletionSource synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     long lastSeen = time.GetTimestamp();
@@ -68,9 +68,9 @@ sealed partial class Reflector<T>(
 
     async Task<string?> ListAsync(CancellationToken cancellation)
     {
-        room?.CountAnew<T>(@namespace);
-        var answer = await api.ListAsync<T>(@namespace, labels, fields: null, cancellation, room: room);
-        if (answer.Error is { } error)
+        quota?.ResetRejections<T>(@namespace);
+        var response = await api.ListAsync<T>(@namespace, labels, fields: null, cancellation, quota: quota);
+        if (response.Error is { } error)
         {
             if (IsClosed(error))
                 Close(error);
@@ -79,7 +79,7 @@ sealed partial class Reflector<T>(
             return null;
         }
 
-        var (items, version, unreadable) = answer.Value!;
+        var (items, version, unreadable) = response.Value!;
         Refusal = null;
         OperatorMetrics.Relists.Increment(Kind);
         var gone = store.Replace(
@@ -89,7 +89,7 @@ sealed partial class Reflector<T>(
             unreadable,
             @namespace
         );
-        room?.KeepOnly<T>(@namespace, key => store.Get(key) is not null);
+        quota?.KeepOnly<T>(@namespace, key => store.Get(key) is not null);
         foreach (var item in items.Concat(gone))
             Announce(item);
         foreach (var flaw in unreadable)
@@ -112,7 +112,7 @@ sealed partial class Reflector<T>(
         {
             foreach (var gone in store.Forget(item => item.Metadata.NamespaceProperty == @namespace))
                 Announce(gone);
-            room?.KeepOnly<T>(@namespace, key => store.Get(key) is not null);
+            quota?.KeepOnly<T>(@namespace, key => store.Get(key) is not null);
         }
 
         Seen();
@@ -131,7 +131,7 @@ sealed partial class Reflector<T>(
         // are no bookmarks either.
         Seen();
         using var stream = await response.Content.ReadAsStreamAsync(cancellation);
-        await foreach (var change in WatchReader.ReadAsync<T>(stream, IdleMost, time, room, cancellation))
+        await foreach (var change in WatchReader.ReadAsync<T>(stream, IdleTimeout, time, quota, cancellation))
         {
             if (change.Kind == WatchEventKind.Error)
                 return await RefusedAsync(change.Error!, version, cancellation);
@@ -141,7 +141,7 @@ sealed partial class Reflector<T>(
         }
 
         // There may be room by now, and no watch tells of objects that have not changed.
-        return store.LacksRoom || room?.HasUnnamed<T>(@namespace) == true ? null : version;
+        return store.OverQuota || quota?.HasUnreported<T>(@namespace) == true ? null : version;
     }
 
     async Task<string?> RefusedAsync(ApiError error, string version, CancellationToken cancellation)
@@ -167,7 +167,7 @@ sealed partial class Reflector<T>(
         {
             if (change.Kind == WatchEventKind.Delete)
             {
-                room?.Free<T>(flaw.Key);
+                quota?.Free<T>(flaw.Key);
                 store.Remove(flaw);
             }
             else
@@ -181,7 +181,7 @@ sealed partial class Reflector<T>(
 
         if (change.Kind == WatchEventKind.Delete)
         {
-            room?.Free<T>(ObjectKey.Of(item));
+            quota?.Free<T>(ObjectKey.Of(item));
             store.Remove(item);
         }
         else

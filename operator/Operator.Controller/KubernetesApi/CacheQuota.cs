@@ -5,18 +5,17 @@ using k8s.Models;
 
 namespace Operator.Controller;
 
-/// <summary>How much of each namespace the caches hold, and of all. Each object has a limit of its own, but a tenant
-/// can make hundreds, and have the operator make more of them: without this one the process would end for
-/// everybody.</summary>
-/// <param name="bytesMost">Of JSON of one namespace; in memory it is two to three times as much.</param>
-sealed class CacheQuota(long bytesMost)
+/// <summary>Limits the bytes that the caches hold, per namespace and in total. Otherwise one tenant could exhaust the
+/// operator's memory with many objects that are each within their own limit.</summary>
+/// <param name="maxBytes">Of JSON of one namespace; in memory it is two to three times as much.</param>
+sealed class CacheQuota(long maxBytes)
 {
     /// <summary>What a small object takes besides its text.</summary>
     const int ObjectBytes = 1 << 10;
 
     /// <summary>Of those of one kind and namespace that find no room, so many are named in their status. What is wrong
     /// with each takes a kilobyte, and a tenant can make a hundred thousand.</summary>
-    internal const int NamedMost = 1000;
+    internal const int MaxReported = 1000;
 
     readonly Lock gate = new();
     readonly Dictionary<(string Kind, ObjectKey Key), long> sizes = [];
@@ -49,20 +48,20 @@ sealed class CacheQuota(long bytesMost)
             null,
             ObjectReader.Name<T>(
                 item,
-                $"there is no room for it: the operator keeps no more than {bytesMost >> 20} MiB of the"
-                    + $" objects of a namespace, and {2 * bytesMost >> 20} MiB of those of all; delete some,"
+                $"there is no room for it: the operator keeps no more than {maxBytes >> 20} MiB of the"
+                    + $" objects of a namespace, and {2 * maxBytes >> 20} MiB of those of all; delete some,"
                     + " take long annotations away, or give the operator more memory. It looks again every few"
                     + " minutes"
             ) with
             {
-                LacksRoom = true,
+                OverQuota = true,
             }
         );
     }
 
     /// <summary>Before a list, which tells of all anew.</summary>
     /// <param name="namespace">That is listed; null for all.</param>
-    public void CountAnew<T>(string? @namespace)
+    public void ResetRejections<T>(string? @namespace)
     {
         lock (gate)
         {
@@ -72,11 +71,11 @@ sealed class CacheQuota(long bytesMost)
     }
 
     /// <summary>Whether there are objects that nobody was told of. Only a list finds them when there is room.</summary>
-    /// <inheritdoc cref="CountAnew"/>
-    public bool HasUnnamed<T>(string? @namespace)
+    /// <inheritdoc cref="ResetRejections"/>
+    public bool HasUnreported<T>(string? @namespace)
     {
         lock (gate)
-            return refused.Any(counted => counted.Value > NamedMost && IsIn<T>(counted.Key, @namespace));
+            return refused.Any(counted => counted.Value > MaxReported && IsIn<T>(counted.Key, @namespace));
     }
 
     static bool IsIn<T>((string Kind, string Namespace) counted, string? @namespace) =>
@@ -90,7 +89,7 @@ sealed class CacheQuota(long bytesMost)
             if (sizes.ContainsKey((kind, key)))
                 return false;
             var count = refused[(kind, key.Namespace)] = refused.GetValueOrDefault((kind, key.Namespace)) + 1;
-            return count > NamedMost;
+            return count > MaxReported;
         }
     }
 
@@ -123,7 +122,7 @@ sealed class CacheQuota(long bytesMost)
         {
             var more = bytes - sizes.GetValueOrDefault((kind, key));
             var ofNamespace = used.GetValueOrDefault(key.Namespace) + more;
-            if (more > 0 && !HasRoom(ofNamespace, total + more))
+            if (more > 0 && !HasCapacity(ofNamespace, total + more))
             {
                 if (!keepsFormer)
                     Free((kind, key));
@@ -139,10 +138,10 @@ sealed class CacheQuota(long bytesMost)
 
     /// <summary>All namespaces together hold as much as two that are full. Half of one more is for those that hold
     /// little. So the fullest give way first: however many tenants fill theirs, a small one finds room.</summary>
-    bool HasRoom(long ofNamespace, long ofAll)
+    bool HasCapacity(long ofNamespace, long ofAll)
     {
-        var isSmall = ofNamespace <= bytesMost / 16;
-        return ofNamespace <= bytesMost && ofAll <= (isSmall ? 5 : 4) * bytesMost / 2;
+        var isSmall = ofNamespace <= maxBytes / 16;
+        return ofNamespace <= maxBytes && ofAll <= (isSmall ? 5 : 4) * maxBytes / 2;
     }
 
     void Free((string Kind, ObjectKey Key) item)

@@ -7,10 +7,10 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Finds the field for which an object cannot be read, and says what would be right there.</summary>
+/// <summary>Finds the field that prevents decoding an object, and describes a valid value for it.</summary>
 static class DecodeError
 {
-    const int ShownMost = 60;
+    const int MaxQuotedLength = 60;
 
     static readonly NullabilityInfoContext Nullability = new();
 
@@ -93,7 +93,7 @@ static class DecodeError
             .Select(field => (field.Name!, field.property));
 
     static string Shown(JsonElement value) =>
-        value.GetRawText() is { Length: > ShownMost } text ? text[..ShownMost] + "..." : value.GetRawText();
+        value.GetRawText() is { Length: > MaxQuotedLength } text ? text[..MaxQuotedLength] + "..." : value.GetRawText();
 
     static string Wanted(Type type) =>
         type switch

@@ -11,19 +11,19 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
 {
     static readonly TimeSpan Quiet = TimeSpan.FromMinutes(5);
 
-    const int NoteMost = 1024;
+    const int MaxNoteLength = 1024;
 
     /// <summary>Events that are remembered. A tenant who goes on changing his objects has new words said without
     /// end.</summary>
-    const int RecentMost = 4096;
+    const int MaxRecent = 4096;
 
     /// <summary>Events that wait while the API server is slow. What one namespace says too much keeps nothing of others
     /// from being sent.</summary>
-    const int WaitingMost = 2048,
-        WaitingMostOfNamespace = 64;
+    const int MaxPending = 2048,
+        MaxPendingPerNamespace = 64;
 
     /// <summary>Of an event's own name. It ends with a point and 32 digits, and may have 253 characters.</summary>
-    const int NameMost = 220;
+    const int MaxNameLength = 220;
 
     readonly Channel<Eventsv1Event> events = Channel.CreateUnbounded<Eventsv1Event>(
         new UnboundedChannelOptions { SingleReader = true }
@@ -76,8 +76,8 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
     {
         try
         {
-            var answer = await api.CreateAsync(item, cancellation);
-            if (answer.Error is { } error)
+            var response = await api.CreateAsync(item, cancellation);
+            if (response.Error is { } error)
                 LogEventFailed(item.Reason, error.ToString());
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
@@ -88,7 +88,7 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
 
     /// <summary>Objects may have names that leave no room for more.</summary>
     internal static string NameFor(string about) =>
-        $"{about[..Math.Min(about.Length, NameMost)].TrimEnd('-', '.')}.{Guid.NewGuid():n}";
+        $"{about[..Math.Min(about.Length, MaxNameLength)].TrimEnd('-', '.')}.{Guid.NewGuid():n}";
 
     void Leave(string @namespace)
     {
@@ -105,12 +105,12 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
     void Record(IKubernetesObject<V1ObjectMeta> about, string type, string reason, string note)
     {
         var (now, @namespace) = (time.GetTimestamp(), about.Metadata.NamespaceProperty ?? "");
-        note = note.Length <= NoteMost ? note : note[..(NoteMost - 3)] + "...";
+        note = note.Length <= MaxNoteLength ? note : note[..(MaxNoteLength - 3)] + "...";
         lock (gate)
         {
             var ofNamespace = waiting.GetValueOrDefault(@namespace);
             // It is not remembered either, so it is told when it happens again.
-            if (ofNamespace >= WaitingMostOfNamespace || waiting.Values.Sum() >= WaitingMost)
+            if (ofNamespace >= MaxPendingPerNamespace || waiting.Values.Sum() >= MaxPending)
                 return;
             foreach (var (old, at) in recent.ToList())
             {
@@ -119,7 +119,7 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
             }
 
             // Then some are told twice.
-            if (recent.Count >= RecentMost)
+            if (recent.Count >= MaxRecent)
                 recent.Clear();
             // The same words about the same object are sent once in five minutes.
             if (!recent.TryAdd((about.Metadata.Uid, reason, note), now))

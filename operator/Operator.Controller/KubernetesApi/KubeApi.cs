@@ -21,7 +21,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
 
     /// <summary>Of what one pass reads of a namespace at a time. A cluster of nine members has some twenty Secrets with
     /// 10 KiB each.</summary>
-    const int PassBytesMost = 1 << 20;
+    const int MaxUncachedBytes = 1 << 20;
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
@@ -60,14 +60,14 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     static bool IsName(string name) => name.Length > 0 && name[0] != '.' && Uri.EscapeDataString(name) == name;
 
     /// <summary>All of them, page after page: who decides from a part of them overlooks the others.</summary>
-    /// <param name="room">For what is kept. Null for what one pass reads: more than <see cref="PassBytesMost"/> of a
-    /// namespace is refused, as whoever may write the label could fill the operator's memory.</param>
+    /// <param name="quota">Of the caches. Without it, a namespace's list is limited to <see cref="MaxUncachedBytes"/>,
+    /// because any tenant can set the label and could exhaust the operator's memory.</param>
     public async Task<ApiResult<Listing<T>>> ListAsync<T>(
         string? @namespace,
         string? labels,
         string? fields,
         CancellationToken cancellation,
-        CacheQuota? room = null
+        CacheQuota? quota = null
     )
         where T : class
     {
@@ -76,7 +76,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         void Take(JsonElement item)
         {
             var read = ObjectReader.Read<T>(item);
-            read = room?.Take(read, item) ?? read;
+            read = quota?.Take(read, item) ?? read;
             if (read.Object is not { } value)
             {
                 if (read.Flaw is { } flaw)
@@ -84,9 +84,9 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
                 return;
             }
 
-            if (room is null && @namespace is not null)
+            if (quota is null && @namespace is not null)
                 bytes += JsonMarshal.GetRawUtf8Value(item).Length;
-            if (bytes <= PassBytesMost)
+            if (bytes <= MaxUncachedBytes)
                 items.Add(value);
         }
 
@@ -97,10 +97,10 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             var page = await ReadPageAsync(path, Take, cancellation);
             if (page.Error is { } error)
                 return error;
-            if (bytes > PassBytesMost)
+            if (bytes > MaxUncachedBytes)
                 return ApiError.Unreadable(
                     $"the {ResourceKind.Of<T>().Kind}s with {labels ?? fields} have more than"
-                        + $" {PassBytesMost >> 20} MiB together; delete those that are not the operator's"
+                        + $" {MaxUncachedBytes >> 20} MiB together; delete those that are not the operator's"
                 );
             next = page.Value!.Continue;
             if (next is null)
@@ -113,10 +113,10 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             HttpMethod.Get,
             path,
             null,
-            async (body, patience) =>
+            async (body, deadline) =>
             {
                 var reader = new ListReader(take);
-                await reader.ReadAsync(body, patience);
+                await reader.ReadAsync(body, deadline);
                 return reader;
             },
             cancellation

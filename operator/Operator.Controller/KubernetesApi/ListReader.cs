@@ -11,7 +11,7 @@ sealed class ListReader(Action<JsonElement> take)
     const int BufferBytes = 64 << 10;
 
     /// <summary>Several times what an API server stores of one object.</summary>
-    public const int ObjectBytesMost = 16 << 20;
+    public const int MaxObjectBytes = 16 << 20;
 
     JsonReaderState state = new(new JsonReaderOptions { MaxDepth = int.MaxValue });
     bool inItems;
@@ -43,8 +43,8 @@ sealed class ListReader(Action<JsonElement> take)
                 }
 
                 left = buffer.Length;
-                if (left > ObjectBytesMost)
-                    throw new IOException($"an object of the list is larger than {ObjectBytesMost >> 20} MiB");
+                if (left > MaxObjectBytes)
+                    throw new IOException($"an object of the list is larger than {MaxObjectBytes >> 20} MiB");
                 reader.AdvanceTo(buffer.Start, buffer.End);
             }
         }

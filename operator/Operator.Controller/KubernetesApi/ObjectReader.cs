@@ -14,7 +14,7 @@ namespace Operator.Controller;
 sealed record Unreadable(string Kind, ObjectKey Key, string? Version, ObjectKey? Cluster, string Why)
 {
     /// <summary>Nothing is wrong with it: see <see cref="CacheQuota"/>.</summary>
-    public bool LacksRoom { get; init; }
+    public bool OverQuota { get; init; }
 }
 
 /// <summary>Either an object or what is wrong with it. Neither where it is passed over: see
@@ -32,25 +32,25 @@ static class ObjectReader
 
     /// <summary>Specs of hundreds of StoreClusters are in memory at once, and their pods hold parts of them
     /// again.</summary>
-    const int SpecBytesMost = 64 << 10;
+    const int MaxSpecBytes = 64 << 10;
 
     /// <summary>More than the operator ever writes there.</summary>
-    const int StatusBytesMost = 256 << 10;
+    const int MaxStatusBytes = 256 << 10;
 
     /// <summary>Of one pod, Secret or other object of Kubernetes' own. With a label of the operator's, anybody may have
     /// it read what takes a megabyte.</summary>
-    const int OthersBytesMost = 256 << 10;
+    const int MaxBuiltInBytes = 256 << 10;
 
-    const int WordsMost = 1000;
+    const int MaxMessageLength = 1000;
 
     /// <summary>Of what is shown of a path: names of fields are the tenant's, too.</summary>
-    const int PathMost = 200;
+    const int MaxPathLength = 200;
 
     /// <summary>Kubernetes' own have 36 characters.</summary>
-    const int UidMost = 64;
+    const int MaxUidLength = 64;
 
     /// <summary>Of levels below spec and status. A pod's own affinity has ten.</summary>
-    const int LevelsMost = 32;
+    const int MaxLevels = 32;
 
     /// <summary>The fields of a StoreCluster's spec that the schema does not check completely.</summary>
     static readonly string[] Unchecked = ["podTemplate"];
@@ -74,7 +74,7 @@ static class ObjectReader
             : read;
     }
 
-    const int RequestMost = 128;
+    const int MaxAnnotationLength = 128;
 
     /// <summary>What is read of the metadata of our own kinds. A tenant may write a megabyte into all the rest of it,
     /// and hundreds of objects are in memory at once.</summary>
@@ -91,11 +91,11 @@ static class ObjectReader
             Labels = Labels.IsRestoredByVelero(all) ? Labels.BroughtBack : null,
             Annotations = all
                 .Annotations?.Where(pair =>
-                    Annotations.Requests.Contains(pair.Key) && pair.Value?.Length <= RequestMost
+                    Annotations.Requests.Contains(pair.Key) && pair.Value?.Length <= MaxAnnotationLength
                 )
                 .ToDictionary(),
             OwnerReferences = all
-                .OwnerReferences?.Where(owner => owner is { Controller: true, Uid.Length: <= UidMost })
+                .OwnerReferences?.Where(owner => owner is { Controller: true, Uid.Length: <= MaxUidLength })
                 .Take(1)
                 .Select(owner => new V1OwnerReference { Uid = owner.Uid, Controller = true })
                 .ToList(),
@@ -142,14 +142,15 @@ static class ObjectReader
     }
 
     /// <summary>Names of entries are the tenant's, and may be long.</summary>
-    static string Bounded(string words, int most = WordsMost) => words.Length <= most ? words : words[..most] + "...";
+    static string Bounded(string words, int most = MaxMessageLength) =>
+        words.Length <= most ? words : words[..most] + "...";
 
     /// <summary>One of the operator's own kinds, as opposed to those of cert-manager and Prometheus.</summary>
     public static bool IsCustom<T>() => typeof(T).GetCustomAttribute<ResourceAttribute>()?.Group == "storecluster.io";
 
     static string? TooLarge(JsonElement item) =>
-        JsonMarshal.GetRawUtf8Value(item).Length is var bytes && bytes > OthersBytesMost
-            ? $"it has {bytes >> 10} KiB, and the operator reads no more than {OthersBytesMost >> 10} KiB of one"
+        JsonMarshal.GetRawUtf8Value(item).Length is var bytes && bytes > MaxBuiltInBytes
+            ? $"it has {bytes >> 10} KiB, and the operator reads no more than {MaxBuiltInBytes >> 10} KiB of one"
                 + " object; take something away"
             : null;
 
@@ -157,24 +158,24 @@ static class ObjectReader
     {
         if (item.ValueKind != JsonValueKind.Object)
             return null;
-        return OutOfBounds(item, "spec", SpecBytesMost, "put long texts into a ConfigMap")
+        return OutOfBounds(item, "spec", MaxSpecBytes, "put long texts into a ConfigMap")
             ?? OutOfBounds(
                 item,
                 "status",
-                StatusBytesMost,
+                MaxStatusBytes,
                 "take away what is not the operator's with kubectl edit --subresource=status"
             );
     }
 
-    static string? OutOfBounds(JsonElement item, string part, int bytesMost, string advice)
+    static string? OutOfBounds(JsonElement item, string part, int maxBytes, string advice)
     {
         if (!item.TryGetProperty(part, out var value))
             return null;
         var bytes = JsonMarshal.GetRawUtf8Value(value).Length;
-        if (bytes > bytesMost)
-            return $"{part} has {bytes >> 10} KiB; make it smaller than {bytesMost >> 10} KiB, and {advice}";
+        if (bytes > maxBytes)
+            return $"{part} has {bytes >> 10} KiB; make it smaller than {maxBytes >> 10} KiB, and {advice}";
         return OutOfBounds(value, level: 0) is { } wrong
-            ? $"{Bounded(part + wrong.Path, PathMost)} {wrong.Words}"
+            ? $"{Bounded(part + wrong.Path, MaxPathLength)} {wrong.Words}"
             : null;
     }
 
@@ -182,8 +183,8 @@ static class ObjectReader
     /// be copied for each of thousands of values below it.</summary>
     static (string Path, string Words)? OutOfBounds(JsonElement value, int level)
     {
-        if (level > LevelsMost)
-            return ("", $"is nested deeper than {LevelsMost} levels; take levels away");
+        if (level > MaxLevels)
+            return ("", $"is nested deeper than {MaxLevels} levels; take levels away");
         if (value.ValueKind == JsonValueKind.Object)
         {
             foreach (var field in value.EnumerateObject())

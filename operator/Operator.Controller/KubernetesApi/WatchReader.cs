@@ -31,7 +31,7 @@ static class WatchReader
         Stream stream,
         TimeSpan idle,
         TimeProvider time,
-        CacheQuota? room,
+        CacheQuota? quota,
         [EnumeratorCancellation] CancellationToken cancellation
     )
         where T : class, IKubernetesObject<V1ObjectMeta>
@@ -46,11 +46,11 @@ static class WatchReader
                 while (TryTakeLine(ref buffer, out var line))
                 {
                     if (!line.IsEmpty)
-                        yield return Parse<T>(line, room);
+                        yield return Parse<T>(line, quota);
                 }
 
-                if (buffer.Length > ListReader.ObjectBytesMost)
-                    throw new IOException($"a line of the watch is longer than {ListReader.ObjectBytesMost >> 20} MiB");
+                if (buffer.Length > ListReader.MaxObjectBytes)
+                    throw new IOException($"a line of the watch is longer than {ListReader.MaxObjectBytes >> 20} MiB");
                 reader.AdvanceTo(buffer.Start, buffer.End);
                 if (result.IsCompleted)
                     yield break;
@@ -98,7 +98,7 @@ static class WatchReader
 
     /// <summary>An object that cannot be read comes with what is wrong with it, and its resource version is not
     /// lost.</summary>
-    static WatchEvent<T> Parse<T>(ReadOnlySequence<byte> line, CacheQuota? room)
+    static WatchEvent<T> Parse<T>(ReadOnlySequence<byte> line, CacheQuota? quota)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         using var document = JsonDocument.Parse(line, ObjectReader.Documents);
@@ -118,7 +118,7 @@ static class WatchReader
             return new WatchEvent<T>(WatchEventKind.Bookmark, null, version, null);
         var read = ObjectReader.Read<T>(item);
         if (type != "DELETED")
-            read = room?.Take(read, item) ?? read;
+            read = quota?.Take(read, item) ?? read;
         return new WatchEvent<T>(
             type == "DELETED" ? WatchEventKind.Delete : WatchEventKind.Upsert,
             read.Object,

@@ -3,7 +3,7 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>One operator acts, the others wait: a Lease object, taken and renewed by compare-and-swap.</summary>
+/// <summary>Elects one active operator process through a Lease, acquired and renewed by compare-and-swap.</summary>
 /// <remarks>
 /// What is believed and what is not:
 ///   - The other holder's wall clock is never believed. A lease has run out when <em>this</em> process has seen the
@@ -124,9 +124,9 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
     {
         var mine = lease!;
         mine.Spec.RenewTime = time.GetUtcNow().UtcDateTime;
-        var answer = await api.ReplaceAsync(mine, cancellation);
-        if (answer.Error is not { Conflict: true })
-            return Kept(answer);
+        var response = await api.ReplaceAsync(mine, cancellation);
+        if (response.Error is not { Conflict: true })
+            return Kept(response);
         // An earlier renewal may have arrived although its answer was lost. Then the Lease is still ours, in a newer
         // version.
         var there = await api.GetAsync<V1Lease>(key, cancellation);
@@ -152,11 +152,11 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
         }
     }
 
-    bool Kept(ApiResult<V1Lease> answer)
+    bool Kept(ApiResult<V1Lease> response)
     {
-        if (answer.Value is null)
-            return Refused(answer.Error!);
-        lease = answer.Value;
+        if (response.Value is null)
+            return Refused(response.Error!);
+        lease = response.Value;
         return true;
     }
 

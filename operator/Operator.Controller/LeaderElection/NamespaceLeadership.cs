@@ -32,16 +32,16 @@ sealed class NamespaceLeadership(
     static readonly TimeSpan GoneAfter = 2 * LeaderElector.Duration;
 
     /// <summary>Of a namespace and a name, as Kubernetes limits them.</summary>
-    const int NameMost = 63 + 1 + 253;
+    const int MaxNameLength = 63 + 1 + 253;
 
     /// <summary>A tenant may write another name each time.</summary>
-    const int LeasesMost = 1000;
+    const int MaxLeases = 1000;
 
     static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>An operator that is started anew, with a new image, must be able to answer.</summary>
-    static readonly TimeSpan AnswerMost = TimeSpan.FromMinutes(2);
-    static readonly TimeSpan AskAgainAfter = TimeSpan.FromMinutes(10);
+    static readonly TimeSpan TakeoverDelay = TimeSpan.FromMinutes(2);
+    static readonly TimeSpan ProbeInterval = TimeSpan.FromMinutes(10);
 
     /// <param name="Since">When it was first seen at this version. A timestamp: the wall clock may be set.</param>
     /// <param name="MayLead">It is an operator's, as far as is known.</param>
@@ -62,7 +62,8 @@ sealed class NamespaceLeadership(
             return null;
         var oldest = clusters
             .All.Where(cluster =>
-                cluster.Metadata.NamespaceProperty == @namespace && cluster.Status?.Operator is { Length: <= NameMost }
+                cluster.Metadata.NamespaceProperty == @namespace
+                && cluster.Status?.Operator is { Length: <= MaxNameLength }
             )
             .MinBy(cluster => (cluster.Metadata.CreationTimestamp, cluster.Metadata.Name));
         if (oldest?.Status!.Operator is not { } leader || leader == own)
@@ -75,22 +76,22 @@ sealed class NamespaceLeadership(
             + $" {own} leaves it alone";
         if (lease.Refused is null)
             return $"{who}; uninstall one of them, or give them other namespaces";
-        return await AnswersAsync(oldest, cancellation)
+        return await IsAliveAsync(oldest, cancellation)
             ? $"{who}; it cannot read that Lease ({lease.Refused}), so it asks in status.successor, and takes"
-                + $" over when nobody answers within {AnswerMost.TotalMinutes:F0} minutes"
+                + $" over when nobody answers within {TakeoverDelay.TotalMinutes:F0} minutes"
             : null;
     }
 
     /// <summary>Whether somebody still looks after it, as far as is known.</summary>
-    async Task<bool> AnswersAsync(StoreCluster cluster, CancellationToken cancellation)
+    async Task<bool> IsAliveAsync(StoreCluster cluster, CancellationToken cancellation)
     {
         var key = ObjectKey.Of(cluster);
         var now = time.GetTimestamp();
-        if (questions.Count >= LeasesMost)
+        if (questions.Count >= MaxLeases)
             questions.Clear();
         if (cluster.Status!.Successor == own)
-            return time.GetElapsedTime(questions.GetOrAdd(key, now), now) < AnswerMost;
-        if (questions.TryGetValue(key, out var asked) && time.GetElapsedTime(asked, now) < AskAgainAfter)
+            return time.GetElapsedTime(questions.GetOrAdd(key, now), now) < TakeoverDelay;
+        if (questions.TryGetValue(key, out var asked) && time.GetElapsedTime(asked, now) < ProbeInterval)
             return true;
         fence.Require();
         var question = new JsonObject
@@ -118,7 +119,7 @@ sealed class NamespaceLeadership(
                 ? LeaderElector.IsOperators(found)
                 : there.Error is { NotFound: false };
             var moves = seen is null || version != seen.Version || there.Error is not null;
-            if (leases.Count >= LeasesMost)
+            if (leases.Count >= MaxLeases)
                 leases.Clear();
             leases[lease] = seen = new Seen(
                 version,

@@ -15,10 +15,10 @@ namespace Operator.Controller;
 /// <param name="dial">The way to each pod.</param>
 sealed class AgentClient(MemberDialer dial)
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Of an answer. One that lists a hundred backups that cannot be used has half of it.</summary>
-    const int AnswerBytesMost = 64 << 10;
+    const int MaxResponseBytes = 64 << 10;
 
     /// <summary>Of those in pods that run, whatever their member says.</summary>
     public async Task<IReadOnlyDictionary<MemberName, AgentReport>> AllAsync(
@@ -40,11 +40,11 @@ sealed class AgentClient(MemberDialer dial)
             )
             .Where(agent => agent.Name is not null)
             .ToList();
-        var answers = await Task.WhenAll(
+        var responses = await Task.WhenAll(
             asked.Select(async agent =>
             {
-                var answer = await StatusAsync(agent.PodIP, AgentJson.Default.AgentReport, cancellation);
-                return answer is { HasPossibleTimes: true } && answer.Bounded() is { } report
+                var response = await StatusAsync(agent.PodIP, AgentJson.Default.AgentReport, cancellation);
+                return response is { HasPossibleTimes: true } && response.Bounded() is { } report
                     ? report with
                     {
                         Location = report.Location is null ? null : agent.Location,
@@ -53,7 +53,7 @@ sealed class AgentClient(MemberDialer dial)
             })
         );
         return asked
-            .Zip(answers)
+            .Zip(responses)
             .Where(pair => pair.Second is not null)
             .ToDictionary(pair => pair.First.Name!.Value, pair => pair.Second!);
     }
@@ -83,10 +83,14 @@ sealed class AgentClient(MemberDialer dial)
             request.Headers.Authorization = new AuthenticationHeaderValue("HMAC", Proof(password, after));
         return await SendAsync(
             agent,
-            async (client, patience) =>
+            async (client, deadline) =>
             {
-                using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, patience);
-                return answer.IsSuccessStatusCode ? null : new AgentError(member, answer.StatusCode);
+                using var response = await client.SendAsync(
+                    request,
+                    HttpCompletionOption.ResponseHeadersRead,
+                    deadline
+                );
+                return response.IsSuccessStatusCode ? null : new AgentError(member, response.StatusCode);
             },
             cancellation
         );
@@ -98,8 +102,8 @@ sealed class AgentClient(MemberDialer dial)
         var agent = new MemberEndpoint(ip, Ports.Agent, ip, Tls: null);
         return SendAsync(
             agent,
-            async (client, patience) =>
-                JsonSerializer.Deserialize(await client.GetStringAsync(new Uri($"{agent.Url}/status"), patience), type),
+            async (client, deadline) =>
+                JsonSerializer.Deserialize(await client.GetStringAsync(new Uri($"{agent.Url}/status"), deadline), type),
             cancellation
         );
     }
@@ -112,15 +116,15 @@ sealed class AgentClient(MemberDialer dial)
     )
         where T : class
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(Patience);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(RequestTimeout);
         try
         {
             using var client = new HttpClient(dial(agent, shown: null))
             {
-                MaxResponseContentBufferSize = AnswerBytesMost,
+                MaxResponseContentBufferSize = MaxResponseBytes,
             };
-            return await send(client, patience.Token);
+            return await send(client, deadline.Token);
         }
         catch (Exception) when (!cancellation.IsCancellationRequested)
         {

@@ -9,7 +9,7 @@ namespace Operator.Controller;
 sealed class LoginTokens(TimeProvider time)
 {
     /// <summary>A trial costs the member a tenth of a second and a line in its log.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
 
     sealed record Login(string Uid, string Token, LoginUser User, string? Secret);
 
@@ -35,7 +35,7 @@ sealed class LoginTokens(TimeProvider time)
     public bool WereRefused(StoreCluster cluster, AuthSecrets secrets) =>
         refusals.TryGetValue(ObjectKey.Of(cluster), out var refusal)
         && refusal.Secrets == secrets
-        && time.GetElapsedTime(refusal.At) < Patience;
+        && time.GetElapsedTime(refusal.At) < RetryInterval;
 
     public void Forget(ObjectKey key) => logins.TryRemove(key, out _);
 

@@ -17,10 +17,10 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     static readonly TimeSpan Unused = TimeSpan.FromMinutes(5);
 
     /// <summary>Of an answer: seven members have some KiB to say of themselves.</summary>
-    const int AnswerBytesMost = 256 << 10;
+    const int MaxResponseBytes = 256 << 10;
 
     /// <summary>Of a member list, where each has a name and a few URLs.</summary>
-    const int ListBytesMost = 32 << 10;
+    const int MaxListBytes = 32 << 10;
 
     sealed record Connection(GrpcChannel Channel)
     {
@@ -153,7 +153,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
                 {
                     HttpHandler = dial(endpoint, shown: null),
                     DisposeHttpClient = true,
-                    MaxReceiveMessageSize = AnswerBytesMost,
+                    MaxReceiveMessageSize = MaxResponseBytes,
                     // A pod that restarts is asked again at once, not after gRPC's two minutes of growing patience.
                     InitialReconnectBackoff = TimeSpan.FromMilliseconds(200),
                     MaxReconnectBackoff = TimeSpan.FromSeconds(1),
@@ -199,7 +199,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
 
     /// <summary>Null for a list that is larger than any real cluster's: each entry would slow the reconcile.</summary>
     static MemberList? Read(string cluster, MemberListResponse list) =>
-        list.Members.Count > Limits.MaxMembers || list.CalculateSize() > ListBytesMost
+        list.Members.Count > Limits.MaxMembers || list.CalculateSize() > MaxListBytes
             ? null
             : new(list.Header.ClusterId.ToString("x"), [.. list.Members.Select(member => Read(cluster, member))]);
 

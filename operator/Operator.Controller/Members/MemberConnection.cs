@@ -10,7 +10,7 @@ namespace Operator.Controller;
 /// trusted.</param>
 delegate HttpMessageHandler MemberDialer(MemberEndpoint endpoint, Action<string>? shown);
 
-/// <summary>By socket, in clear or over TLS.</summary>
+/// <summary>Creates the HTTP handler for a member, in plaintext or with mTLS.</summary>
 static class MemberConnection
 {
     public static HttpMessageHandler Open(MemberEndpoint endpoint, Action<string>? shown)

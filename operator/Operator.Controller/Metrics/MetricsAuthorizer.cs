@@ -7,24 +7,24 @@ using k8s.Models;
 
 namespace Operator.Controller;
 
-/// <summary>Lets read /metrics who may: the API server says whose a bearer token is (TokenReview), and whether he may
-/// get that path (SubjectAccessReview). The metrics name the StoreClusters of all namespaces.</summary>
+/// <summary>Authenticates a bearer token by TokenReview and authorizes it for /metrics by SubjectAccessReview. The
+/// metrics name the StoreClusters of all namespaces.</summary>
 sealed class MetricsAuthorizer(KubeApi api, TimeProvider time)
 {
     /// <summary>How long an answer holds: Prometheus comes every half a minute.</summary>
     static readonly TimeSpan Holds = TimeSpan.FromMinutes(1);
 
-    const int KnownMost = 100,
-        TokenMost = 8192;
+    const int MaxCached = 100,
+        MaxTokenLength = 8192;
 
     readonly ConcurrentDictionary<string, (bool May, long At)> known = new(StringComparer.Ordinal);
 
     /// <returns>200, 401 or 403; 503 when the API server cannot be asked.</returns>
-    public async Task<HttpStatusCode> JudgeAsync(string? authorization, CancellationToken cancellation)
+    public async Task<HttpStatusCode> AuthorizeAsync(string? authorization, CancellationToken cancellation)
     {
         const string scheme = "Bearer ";
         if (
-            authorization is not { Length: > 7 and < TokenMost }
+            authorization is not { Length: > 7 and < MaxTokenLength }
             || !authorization.StartsWith(scheme, StringComparison.Ordinal)
         )
             return HttpStatusCode.Unauthorized;
@@ -32,7 +32,7 @@ sealed class MetricsAuthorizer(KubeApi api, TimeProvider time)
         var key = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
         if (known.TryGetValue(key, out var before) && time.GetElapsedTime(before.At) < Holds)
             return before.May ? HttpStatusCode.OK : HttpStatusCode.Forbidden;
-        var review = await AskAsync(
+        var review = await QueryAsync(
             new V1TokenReview
             {
                 ApiVersion = "authentication.k8s.io/v1",
@@ -46,7 +46,7 @@ sealed class MetricsAuthorizer(KubeApi api, TimeProvider time)
             return HttpStatusCode.ServiceUnavailable;
         if (review.Status is not { Authenticated: true, User: { } user })
             return HttpStatusCode.Unauthorized;
-        var access = await AskAsync(
+        var access = await QueryAsync(
             new V1SubjectAccessReview
             {
                 ApiVersion = "authorization.k8s.io/v1",
@@ -65,14 +65,14 @@ sealed class MetricsAuthorizer(KubeApi api, TimeProvider time)
         if (access is null)
             return HttpStatusCode.ServiceUnavailable;
         var may = access.Status is { Allowed: true };
-        if (known.Count >= KnownMost)
+        if (known.Count >= MaxCached)
             known.Clear();
         known[key] = (may, time.GetTimestamp());
         return may ? HttpStatusCode.OK : HttpStatusCode.Forbidden;
     }
 
     /// <returns>Null when the API server cannot be asked.</returns>
-    async Task<T?> AskAsync<T>(T question, CancellationToken cancellation)
+    async Task<T?> QueryAsync<T>(T question, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         try

@@ -31,10 +31,10 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
 
     async Task<LoginSecret> ReadLoginAsync(ClusterView view, SystemUser login, CancellationToken cancellation)
     {
-        var answer = await ReadAsync(view.Cluster, login.SecretOf(view.Name), cancellation);
-        if (answer.Error is { } error)
+        var response = await ReadAsync(view.Cluster, login.SecretOf(view.Name), cancellation);
+        if (response.Error is { } error)
             return new(null, null, error.NotFound ? null : error.ToString());
-        var secret = answer.Value!;
+        var secret = response.Value!;
         // Somebody may have made it beforehand, with a password that would become that of the operator's user.
         return view.Owns(secret) || RetainedData.IsOrphan(view, secret)
             ? new(secret.Metadata.Uid, OwnedSecret.Text(secret, SystemUser.Key), null) { Secret = secret }
@@ -106,16 +106,16 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
     )
     {
         var cluster = view.Cluster;
-        var answers = await Task.WhenAll(
+        var responses = await Task.WhenAll(
             asked.Select(async member =>
                 (member.Name, IsOn: await members.Users(member.Address, null, cancellation).IsEnabledAsync())
             )
         );
         var auth = AuthObservation.Of(
             view,
-            answers
-                .Where(answer => answer.IsOn is not null)
-                .ToDictionary(answer => answer.Name, answer => answer.IsOn == true)
+            responses
+                .Where(response => response.IsOn is not null)
+                .ToDictionary(response => response.Name, response => response.IsOn == true)
         );
         // Who says otherwise than most is told no password.
         var believed = asked.Where(member => auth.Agrees(member.Name)).ToList();
@@ -162,14 +162,18 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
             || access.Wanted == cluster.Status?.Auth?.AgentLogin
         )
             return access;
-        var answers = await Task.WhenAll(
+        var responses = await Task.WhenAll(
             asked.Select(async member =>
                 (member.Name, Knows: await members.Users(member.Address, token, cancellation).KnowsBackupRoleAsync())
             )
         );
-        if (answers.All(answer => answer.Knows is null))
+        if (responses.All(response => response.Knows is null))
             return access;
-        var without = answers.Where(answer => answer.Knows == false).Select(answer => answer.Name).Order().ToList();
+        var without = responses
+            .Where(response => response.Knows == false)
+            .Select(response => response.Name)
+            .Order()
+            .ToList();
         return without.Count > 0
             ? access with
             {
@@ -234,10 +238,10 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
         var cluster = view.Cluster;
         if (cluster.Spec.Auth?.RootSecret is not { } wanted)
             return (null, null);
-        var answer = await ReadAsync(cluster, wanted.Name, cancellation);
-        return answer.Error is { NotFound: false } error
+        var response = await ReadAsync(cluster, wanted.Name, cancellation);
+        return response.Error is { NotFound: false } error
             ? (RootSecret.Unreadable(wanted, cluster.Metadata.NamespaceProperty, error.ToString()), null)
-            : RootSecret.Read(wanted, cluster.Metadata.NamespaceProperty, answer.Value);
+            : RootSecret.Read(wanted, cluster.Metadata.NamespaceProperty, response.Value);
     }
 
     Task<ApiResult<V1Secret>> ReadAsync(StoreCluster cluster, string name, CancellationToken cancellation) =>

@@ -59,22 +59,24 @@ sealed class CertificateObserver(KubeApi api)
 
     async Task<ClusterView> ListAsync(ClusterView view, CancellationToken cancellation)
     {
-        var answer = await api.ListAsync<V1Secret>(
+        var response = await api.ListAsync<V1Secret>(
             view.Namespace,
             $"{Labels.Cluster}={view.Name}",
             fields: null,
             cancellation
         );
-        if (answer.Error is { } error)
+        if (response.Error is { } error)
             return Refused(view, error);
         // Taken for missing, it would be made anew.
         if (
-            answer.Value!.Unreadable.FirstOrDefault(flaw => ReservedNames.Contains(view.Name, flaw.Key.Name)) is
+            response.Value!.Unreadable.FirstOrDefault(flaw => ReservedNames.Contains(view.Name, flaw.Key.Name)) is
             { } flaw
         )
             return view with { SecretsRefused = $"Secret {flaw.Key.Name}: {flaw.Why}" };
         // They stay in memory until the next pass, and anybody may have given the label to others.
-        var read = answer.Value.Items.Where(secret => ReservedNames.Contains(view.Name, secret.Metadata.Name)).ToList();
+        var read = response
+            .Value.Items.Where(secret => ReservedNames.Contains(view.Name, secret.Metadata.Name))
+            .ToList();
         foreach (var name in ProvidedCertificates.Names(view.Spec))
         {
             var one = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
@@ -116,20 +118,20 @@ sealed class CertificateObserver(KubeApi api)
     {
         if (TlsSides.All.All(side => view.Spec.Issuer(side).CertManager is null))
             return view;
-        var answer = await api.ListAsync<ManagedCertificate>(
+        var response = await api.ListAsync<ManagedCertificate>(
             view.Namespace,
             $"{Labels.ManagedByOperator},{Labels.Cluster}={view.Name}",
             fields: null,
             cancellation
         );
-        return answer.Error is { } error
+        return response.Error is { } error
             ? view with
             {
                 ManagedRefused = Refused(error),
             }
             : view with
             {
-                Managed = answer.Value!.Items,
+                Managed = response.Value!.Items,
             };
     }
 

@@ -6,13 +6,13 @@ namespace Operator.Controller;
 /// authority. What a Secret says is no proof: kubelets bring it to the pod in their own time.</summary>
 sealed class HandshakeProbe(MemberDialer dial)
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>The certificate that is shown lasts for this handshake alone; its clock's margin is the
     /// minter's.</summary>
     static readonly TimeSpan Validity = TimeSpan.FromHours(1);
 
-    public async Task<IReadOnlyDictionary<(MemberName, TlsSide), Handshake>> ShakeAsync(
+    public async Task<IReadOnlyDictionary<(MemberName, TlsSide), Handshake>> ProbeAsync(
         ClusterView view,
         CancellationToken cancellation
     )
@@ -22,12 +22,12 @@ sealed class HandshakeProbe(MemberDialer dial)
         {
             if (Show(view, group.Key.Side, group.Key.ByNext) is not { } trust)
                 continue;
-            var answers = await Task.WhenAll(
+            var responses = await Task.WhenAll(
                 group.Select(async wanted =>
-                    (wanted.Member, Handshake: await ShakeAsync(view, wanted, trust, cancellation))
+                    (wanted.Member, Handshake: await ProbeAsync(view, wanted, trust, cancellation))
                 )
             );
-            foreach (var (member, handshake) in answers)
+            foreach (var (member, handshake) in responses)
             {
                 if (handshake is not null)
                     found[(member, group.Key.Side)] = handshake;
@@ -69,7 +69,7 @@ sealed class HandshakeProbe(MemberDialer dial)
     }
 
     /// <summary>Null when there is nobody, or the operator could not trust who answered.</summary>
-    async Task<Handshake?> ShakeAsync(
+    async Task<Handshake?> ProbeAsync(
         ClusterView view,
         HandshakeRequest wanted,
         MemberTrust trust,
@@ -84,7 +84,7 @@ sealed class HandshakeProbe(MemberDialer dial)
             wanted.Member.Host(view.Namespace),
             trust
         );
-        using var http = new HttpClient(dial(endpoint, shown => serial = shown)) { Timeout = Patience };
+        using var http = new HttpClient(dial(endpoint, shown => serial = shown)) { Timeout = RequestTimeout };
         // In TLS 1.3 a certificate is refused after the handshake: only an answer shows that it was taken.
         using var request = new HttpRequestMessage(HttpMethod.Get, $"{endpoint.Url}/version")
         {
@@ -93,7 +93,7 @@ sealed class HandshakeProbe(MemberDialer dial)
         };
         try
         {
-            using var answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
             return new Handshake(serial, wanted.ByNext);
         }
         catch (Exception) when (!cancellation.IsCancellationRequested)

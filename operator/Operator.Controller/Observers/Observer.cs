@@ -73,21 +73,21 @@ sealed class Observer(
         view = await named.AddToAsync(view, cancellation);
         var passwords = await authentication.ReadSecretsAsync(view, cancellation);
         view = view with { Secrets = [.. view.Secrets.UnionBy(passwords?.Own ?? [], secret => secret.Metadata.Name)] };
-        var answers = await AskAllAsync(cluster, passwords, [.. Reachable(view)], cancellation);
-        var voters = Able(answers);
+        var responses = await QueryAllAsync(cluster, passwords, [.. Reachable(view)], cancellation);
+        var voters = Able(responses);
         var (membership, dissenting) = await ReadMembershipAsync(cluster, voters, cancellation);
         var heard = view with
         {
-            Reports = answers
-                .Where(answer => answer.Report is not null)
-                .ToDictionary(answer => answer.Name, answer => answer.Report!),
-            Refusals = answers
-                .Where(answer => answer.Refusal is not null)
-                .ToDictionary(answer => answer.Name, answer => answer.Refusal!),
+            Reports = responses
+                .Where(response => response.Report is not null)
+                .ToDictionary(response => response.Name, response => response.Report!),
+            Refusals = responses
+                .Where(response => response.Refusal is not null)
+                .ToDictionary(response => response.Name, response => response.Refusal!),
             Membership = membership,
             Remembered =
                 view is { Formed: true, Status.Voters: null } && membership is null
-                    ? await ReadRememberedAsync(cluster, answers, cancellation)
+                    ? await ReadRememberedAsync(cluster, responses, cancellation)
                     : [],
             Dissenting = dissenting,
         };
@@ -102,12 +102,12 @@ sealed class Observer(
                     passwords,
                     [
                         .. voters
-                            .Concat(answers.Where(answer => answer.Refusal is not null))
-                            .Select(answer => (answer.Name, answer.Address)),
+                            .Concat(responses.Where(response => response.Refusal is not null))
+                            .Select(response => (response.Name, response.Address)),
                     ],
                     cancellation
                 ),
-            Handshakes = await handshakes.ShakeAsync(view, cancellation),
+            Handshakes = await handshakes.ProbeAsync(view, cancellation),
             EtcdCopy = view.Formed ? null : await agents.EtcdCopyAsync(pods, cancellation),
             Agents = await agents.AllAsync(
                 key,
@@ -130,11 +130,11 @@ sealed class Observer(
             return ([], []);
         Task<ApiResult<Listing<V1PersistentVolumeClaim>>> ListAsync(string? labels) =>
             api.ListAsync<V1PersistentVolumeClaim>(key.Namespace, labels, fields: null, cancellation);
-        var answer = await ListAsync(labels: null);
+        var response = await ListAsync(labels: null);
         // A namespace may have more of them than one pass reads.
-        if (answer.Value is null)
-            answer = await ListAsync($"{Labels.ManagedByOperator},{Labels.Cluster}={key.Name}");
-        var claims = answer.Value?.Items ?? throw new HttpRequestException($"{answer.Error}");
+        if (response.Value is null)
+            response = await ListAsync($"{Labels.ManagedByOperator},{Labels.Cluster}={key.Name}");
+        var claims = response.Value?.Items ?? throw new HttpRequestException($"{response.Error}");
         return (
             [.. claims.Where(claim => Labels.AreOn(claim.Metadata, key.Name))],
             [
@@ -225,11 +225,11 @@ sealed class Observer(
         }
     }
 
-    sealed record MemberAnswer(MemberName Name, MemberEndpoint Address, MemberReport? Report, string? Refusal);
+    sealed record MemberResponse(MemberName Name, MemberEndpoint Address, MemberReport? Report, string? Refusal);
 
     /// <summary>With the token of an earlier login; those who do not know it (any more) are asked again with that of a
     /// new one. A member knows no token from before its restart, and a learner none from before it was there.</summary>
-    async Task<IReadOnlyList<MemberAnswer>> AskAllAsync(
+    async Task<IReadOnlyList<MemberResponse>> QueryAllAsync(
         StoreCluster cluster,
         AuthSecrets? secrets,
         IReadOnlyList<(MemberName Name, MemberEndpoint Address)> reachable,
@@ -237,28 +237,28 @@ sealed class Observer(
     )
     {
         var token = authentication.TokenOf(cluster);
-        var answers = await Task.WhenAll(
-            reachable.Select(member => AskAsync(member.Name, member.Address, token, cancellation))
+        var responses = await Task.WhenAll(
+            reachable.Select(member => QueryAsync(member.Name, member.Address, token, cancellation))
         );
-        if (secrets is null || answers.All(answer => answer.Refusal is null))
-            return answers;
+        if (secrets is null || responses.All(response => response.Refusal is null))
+            return responses;
         // Those that answered first: among those that refuse may be a learner, which takes no logins.
-        var addresses = Able(answers)
-            .Concat(answers.Where(answer => answer.Refusal is not null))
-            .Select(answer => answer.Address)
+        var addresses = Able(responses)
+            .Concat(responses.Where(response => response.Refusal is not null))
+            .Select(response => response.Address)
             .ToList();
         if (await authentication.LogInAsync(cluster, secrets, addresses, cancellation) is not { } fresh)
-            return answers;
+            return responses;
         return await Task.WhenAll(
-            answers.Select(answer =>
-                answer.Refusal is null
-                    ? Task.FromResult(answer)
-                    : AskAsync(answer.Name, answer.Address, fresh, cancellation)
+            responses.Select(response =>
+                response.Refusal is null
+                    ? Task.FromResult(response)
+                    : QueryAsync(response.Name, response.Address, fresh, cancellation)
             )
         );
     }
 
-    async Task<MemberAnswer> AskAsync(
+    async Task<MemberResponse> QueryAsync(
         MemberName name,
         MemberEndpoint address,
         string? token,
@@ -266,23 +266,23 @@ sealed class Observer(
     )
     {
         var (report, refusal) = await members.ReportAsync(address, token, cancellation);
-        return new MemberAnswer(name, address, report, refusal);
+        return new MemberResponse(name, address, report, refusal);
     }
 
     /// <summary>Those who know a leader: voters first, and of them the leader.</summary>
-    static List<MemberAnswer> Able(IReadOnlyList<MemberAnswer> answers) =>
+    static List<MemberResponse> Able(IReadOnlyList<MemberResponse> responses) =>
         [
-            .. answers
-                .Where(answer => answer.Report is { Leader: not 0 })
-                .OrderBy(answer => answer.Report!.Learner)
-                .ThenByDescending(answer => answer.Report!.MemberId == answer.Report.Leader),
+            .. responses
+                .Where(response => response.Report is { Leader: not 0 })
+                .OrderBy(response => response.Report!.Learner)
+                .ThenByDescending(response => response.Report!.MemberId == response.Report.Leader),
         ];
 
     /// <summary>What most voters say; where as many say something else, what the leader says. They differ only when one
     /// of them lies. Learners give no list.</summary>
     async Task<(MemberList?, IReadOnlyDictionary<MemberName, MemberList?> Dissenting)> ReadMembershipAsync(
         StoreCluster cluster,
-        IReadOnlyList<MemberAnswer> able,
+        IReadOnlyList<MemberResponse> able,
         CancellationToken cancellation
     )
     {
@@ -303,27 +303,27 @@ sealed class Observer(
                 )
         );
         var agreed = lists
-            .Where(answer => answer.List is not null)
-            .GroupBy(answer => answer.List!.Text, StringComparer.Ordinal)
+            .Where(response => response.List is not null)
+            .GroupBy(response => response.List!.Text, StringComparer.Ordinal)
             .MaxBy(same => same.Count());
         return (
             agreed?.First().List,
             lists
-                .Where(answer => answer.List?.Text != agreed?.Key)
-                .ToDictionary(answer => answer.Name, answer => answer.List)
+                .Where(response => response.List?.Text != agreed?.Key)
+                .ToDictionary(response => response.Name, response => response.List)
         );
     }
 
     /// <summary>By the one whose log goes furthest.</summary>
     async Task<IReadOnlyList<MemberName>> ReadRememberedAsync(
         StoreCluster cluster,
-        IReadOnlyList<MemberAnswer> answers,
+        IReadOnlyList<MemberResponse> responses,
         CancellationToken cancellation
     )
     {
-        var best = answers
-            .Where(answer => answer.Report is { Leader: 0, Learner: false, Rebuilding: false })
-            .MaxBy(answer => answer.Report!.LogEnd);
+        var best = responses
+            .Where(response => response.Report is { Leader: 0, Learner: false, Rebuilding: false })
+            .MaxBy(response => response.Report!.LogEnd);
         var list = best is null
             ? null
             : await members.ListAsync(

@@ -3,23 +3,21 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>
-/// Reads a cluster's PodMonitor. Most have none, and few Kubernetes serve the kind: so it is asked for by those that
-/// have one, and not watched.
-/// </summary>
+/// <summary>Reads a cluster's PodMonitor. It is listed on demand rather than watched, because its CRD is
+/// optional.</summary>
 sealed class PodMonitorObserver(KubeApi api)
 {
     public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
     {
         if (view.Spec.Monitoring.Mode != MonitoringSpec.PodMonitor && view.Status.Journal?.Monitored != true)
             return view;
-        var answer = await api.ListAsync<PodMonitor>(
+        var response = await api.ListAsync<PodMonitor>(
             view.Namespace,
             $"{Labels.ManagedByOperator},{Labels.Cluster}={view.Name}",
             fields: null,
             cancellation
         );
-        return answer.Error is { } error
+        return response.Error is { } error
             ? view with
             {
                 MonitorRefused = error.Status switch
@@ -36,7 +34,7 @@ sealed class PodMonitorObserver(KubeApi api)
             : view with
             {
                 // One that has lost its owner gets it back when it is applied.
-                Monitor = answer.Value!.Items.FirstOrDefault(item =>
+                Monitor = response.Value!.Items.FirstOrDefault(item =>
                     item.Metadata.Name == Names.Monitor(view.Name)
                     && (view.Owns(item) || RetainedData.IsOrphan(view, item))
                 ),

@@ -4,9 +4,8 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Reads the Secrets for backups and images until the cluster has formed. From then on it looks once a minute
-/// whether the one with the key for backups is there. Where the operator may not read them, nothing is said of
-/// them.</summary>
+/// <summary>Reads the backup and image pull Secrets until the cluster has bootstrapped. Afterwards it checks once a
+/// minute that the backup encryption key exists. Secrets that it may not read are not reported.</summary>
 sealed class ReferencedSecretObserver(KubeApi api)
 {
     static readonly TimeSpan LookInterval = TimeSpan.FromMinutes(1);
@@ -21,10 +20,10 @@ sealed class ReferencedSecretObserver(KubeApi api)
         var there = new Dictionary<string, V1Secret>(StringComparer.Ordinal);
         foreach (var name in ReferencedSecrets.Of(view.Spec))
         {
-            var answer = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
-            if (answer.Error is { NotFound: false })
+            var response = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
+            if (response.Error is { NotFound: false })
                 return view;
-            if (answer.Value is { } secret)
+            if (response.Value is { } secret)
                 there[name] = secret;
         }
 
@@ -51,8 +50,8 @@ sealed class ReferencedSecretObserver(KubeApi api)
             && (view.ObservedAt - seen.At).Duration() < LookInterval
         )
             return false;
-        var answer = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
-        if (answer.Error is { NotFound: true })
+        var response = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
+        if (response.Error is { NotFound: true })
             return true;
         keys[cluster] = (name, view.ObservedAt);
         return false;

@@ -4,11 +4,11 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Looks where the volumes of pods are that no node takes: only then does it matter, so nodes and
-/// PersistentVolumes are asked for and not watched.</summary>
+/// <summary>Reads the node affinity of the volumes of unschedulable pods. This is rare, so Nodes and PersistentVolumes
+/// are queried rather than watched.</summary>
 sealed class VolumeAffinityObserver(KubeApi api)
 {
-    static readonly TimeSpan AskAgain = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan QueryInterval = TimeSpan.FromSeconds(10);
 
     sealed record Look(DateTime At, VolumeNodeAffinity Home);
 
@@ -26,9 +26,9 @@ sealed class VolumeAffinityObserver(KubeApi api)
         {
             var last = before?.GetValueOrDefault(claim.Metadata.Name);
             now[claim.Metadata.Name] =
-                last is not null && view.ObservedAt - last.At < AskAgain
+                last is not null && view.ObservedAt - last.At < QueryInterval
                     ? last
-                    : new Look(view.ObservedAt, await AskAsync(claim.Spec.VolumeName, cancellation));
+                    : new Look(view.ObservedAt, await QueryAsync(claim.Spec.VolumeName, cancellation));
         }
 
         if (now.Count == 0)
@@ -40,7 +40,7 @@ sealed class VolumeAffinityObserver(KubeApi api)
 
     public void Forget(ObjectKey cluster) => looks.TryRemove(cluster, out _);
 
-    async Task<VolumeNodeAffinity> AskAsync(string name, CancellationToken cancellation)
+    async Task<VolumeNodeAffinity> QueryAsync(string name, CancellationToken cancellation)
     {
         var volume = await api.GetClusterWideAsync<V1PersistentVolume>(name, cancellation);
         if (volume.Error is { } unread)
@@ -51,10 +51,10 @@ sealed class VolumeAffinityObserver(KubeApi api)
         var nodes = new List<V1Node>();
         foreach (var (labels, fields) in queries)
         {
-            var answer = await api.ListAsync<V1Node>(@namespace: null, labels, fields, cancellation);
-            if (answer.Error is { } error)
+            var response = await api.ListAsync<V1Node>(@namespace: null, labels, fields, cancellation);
+            if (response.Error is { } error)
                 return new VolumeNodeAffinity.Unknown($"the nodes cannot be read: {error}");
-            nodes.AddRange(answer.Value!.Items);
+            nodes.AddRange(response.Value!.Items);
         }
 
         return VolumeNodeAffinity.Of(volume.Value!, nodes);

@@ -4,13 +4,12 @@ using Operator.Core;
 
 namespace Operator.Controller;
 
-/// <summary>Asks Kubernetes what it has to say, as events, about the objects that keep members waiting, and remembers
-/// it until they have come.</summary>
-/// <remarks>Events are asked for object by object and not watched: a busy cluster has more of them than of everything
-/// else together. Without them status is less precise, so a refusal is no failure of the pass.</remarks>
+/// <summary>Queries the warning events of the objects that a member waits for, and caches them while it
+/// waits.</summary>
+/// <remarks>Events are too numerous to watch. They only add detail to status, so a failed query is ignored.</remarks>
 sealed class WarningEventObserver(KubeApi api)
 {
-    sealed record Wait(DateTime Since, DateTime? AskedAt, IReadOnlyList<WarningEvent> Said);
+    sealed record Wait(DateTime Since, DateTime? QueriedAt, IReadOnlyList<WarningEvent> Said);
 
     /// <summary>By cluster and by the uid of what it waits for, with the generation of a StatefulSet.</summary>
     readonly ConcurrentDictionary<ObjectKey, IReadOnlyDictionary<string, Wait>> waits = new();
@@ -27,13 +26,13 @@ sealed class WarningEventObserver(KubeApi api)
             var set = view.StatefulSets.FirstOrDefault(set => set.Metadata.Uid == uid)?.Metadata;
             // With another template it waits anew.
             var waiting = $"{uid} {set?.Generation}";
-            var wait = before?.GetValueOrDefault(waiting) ?? new Wait(view.ObservedAt, AskedAt: null, []);
+            var wait = before?.GetValueOrDefault(waiting) ?? new Wait(view.ObservedAt, QueriedAt: null, []);
             now[waiting] =
-                isResuming || WarningEvent.IsDue(wait.Since, wait.AskedAt, view.ObservedAt)
+                isResuming || WarningEvent.IsDue(wait.Since, wait.QueriedAt, view.ObservedAt)
                     ? wait with
                     {
-                        AskedAt = view.ObservedAt,
-                        Said = await AskAsync(view.Namespace, uid, set?.Name, cancellation) ?? wait.Said,
+                        QueriedAt = view.ObservedAt,
+                        Said = await QueryAsync(view.Namespace, uid, set?.Name, cancellation) ?? wait.Said,
                     }
                     : wait;
         }
@@ -63,7 +62,7 @@ sealed class WarningEventObserver(KubeApi api)
 
     /// <param name="set">The name of a StatefulSet that has the uid: what was said before it was changed is past. Null
     /// for all else, which is made anew instead.</param>
-    async Task<IReadOnlyList<WarningEvent>?> AskAsync(
+    async Task<IReadOnlyList<WarningEvent>?> QueryAsync(
         string @namespace,
         string uid,
         string? set,
@@ -71,13 +70,13 @@ sealed class WarningEventObserver(KubeApi api)
     )
     {
         var since = set is null ? null : await ChangedAtAsync(new ObjectKey(@namespace, set), cancellation);
-        var answer = await api.ListAsync<Corev1Event>(
+        var response = await api.ListAsync<Corev1Event>(
             @namespace,
             labels: null,
             fields: $"involvedObject.uid={uid},type=Warning",
             cancellation
         );
-        return answer
+        return response
             .Value?.Items.Where(item => !((item.LastTimestamp ?? item.EventTime) < since))
             .Select(item => new WarningEvent(uid, item.Reason ?? "", item.Message ?? ""))
             .ToList();

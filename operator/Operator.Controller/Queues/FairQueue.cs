@@ -1,7 +1,7 @@
 namespace Operator.Controller;
 
-/// <summary>Keys in the order in which they are taken: one of each namespace after the other. Who has a thousand
-/// StoreClusters delays another's only one by no more than a pass.</summary>
+/// <summary>A queue that serves namespaces round-robin. A tenant with many StoreClusters delays another tenant by at
+/// most one reconcile.</summary>
 sealed class FairQueue
 {
     readonly Dictionary<string, Queue<ObjectKey>> waiting = new(StringComparer.Ordinal);

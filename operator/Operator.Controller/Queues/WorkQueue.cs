@@ -10,7 +10,7 @@ namespace Operator.Controller;
 sealed class WorkQueue : IDisposable
 {
     /// <summary>No timer waits for more than seven weeks, and a schedule's next time may be a year away.</summary>
-    const double WaitSecondsMost = 24 * 3600;
+    const double MaxWaitSeconds = 24 * 3600;
 
     readonly Lock gate = new();
 
@@ -161,7 +161,7 @@ sealed class WorkQueue : IDisposable
         if (!delays.TryPeek(out _, out var due))
             return;
         var wait = TimeSpan.FromSeconds(
-            Math.Clamp((due - time.GetTimestamp()) / (double)time.TimestampFrequency, 0, WaitSecondsMost)
+            Math.Clamp((due - time.GetTimestamp()) / (double)time.TimestampFrequency, 0, MaxWaitSeconds)
         );
         // Rounded down, the timer would fire a hair too early, find nothing due, and arm itself with nothing, again and
         // again.

@@ -29,7 +29,7 @@ static class OperatorCommand
     public static (OperatorOptions? Options, string? Error) Read(ParseResult parsed, Func<string, string?> environment)
     {
         if (parsed.Errors is [var first, ..])
-            return (null, first.Message);
+            return (null, first.Message.ReplaceLineEndings(" "));
         if (parsed.Action != Root.Action)
             return (null, null);
         var options = new OperatorOptions(parsed, environment);

@@ -66,7 +66,7 @@ static class OperatorHost
             {
                 var code =
                     context.Request.Path == "/metrics"
-                        ? await gate.JudgeAsync(context.Request.Headers.Authorization, context.RequestAborted)
+                        ? await gate.AuthorizeAsync(context.Request.Headers.Authorization, context.RequestAborted)
                         : HttpStatusCode.OK;
                 if (code == HttpStatusCode.OK)
                     await next(context);
@@ -117,7 +117,7 @@ static class OperatorHost
         AddClusters(app, IsMetrics);
         app.UseOpenTelemetryPrometheusScrapingEndpoint(IsMetrics);
         app.MapGet("/healthz", (OperatorService service) =>
-            service.Sickness is { } sickness ? Results.Text(sickness, statusCode: 503) : Results.Text("ok")
+            service.LivenessError is { } sickness ? Results.Text(sickness, statusCode: 503) : Results.Text("ok")
         );
         app.MapGet("/readyz", (OperatorService service) =>
             service.Ready ? Results.Text("ok") : Results.Text("the caches are not in step yet", statusCode: 503)

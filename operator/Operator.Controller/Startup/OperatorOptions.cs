@@ -117,7 +117,8 @@ sealed class OperatorOptions(ParseResult parsed, Func<string, string?> environme
     {
         var flag = new Option<T>(name)
         {
-            Description = description,
+            // The help omits the defaults of Boolean options.
+            Description = defaultValue is true ? $"{description}; on by default" : description,
             DefaultValueFactory = _ => defaultValue,
             Arity = defaultValue is string or bool ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
             AllowMultipleArgumentsPerToken = true,

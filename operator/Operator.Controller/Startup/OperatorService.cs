@@ -16,8 +16,8 @@ sealed partial class OperatorService(
     volatile Caches? caches;
     volatile WatchHealth? health;
 
-    /// <inheritdoc cref="WatchHealth.Judge"/>
-    public string? Sickness => health?.Judge();
+    /// <inheritdoc cref="WatchHealth.Check"/>
+    public string? LivenessError => health?.Check();
 
     public bool Ready => caches?.Synced.IsCompletedSuccessfully == true;
 

@@ -82,7 +82,7 @@ public sealed class RolloutTests
     public void A_few_have_a_turn_and_none_for_ever()
     {
         var time = new FakeTimeProvider();
-        var turns = new RolloutLimiter(clustersMost: 2, time);
+        var turns = new RolloutLimiter(maxClusters: 2, time);
         ObjectKey[] keys = [new("a", "1"), new("a", "2"), new("a", "3")];
         Assert.Equal([true, true, false], keys.Select(key => turns.Saw(key, waits: true, isDone: false)));
         turns.Saw(keys[0], waits: false, isDone: true);
@@ -97,7 +97,7 @@ public sealed class RolloutTests
     public void A_clock_that_is_set_back_keeps_nobody_waiting()
     {
         var time = new SettableClock();
-        var turns = new RolloutLimiter(clustersMost: 1, time);
+        var turns = new RolloutLimiter(maxClusters: 1, time);
         Assert.True(turns.Saw(new("a", "1"), waits: true, isDone: false));
         time.Ahead = -TimeSpan.FromDays(1);
         time.Advance(TimeSpan.FromHours(1));
@@ -117,7 +117,7 @@ public sealed class RolloutTests
     [Fact]
     public void A_tenant_whose_clusters_never_get_done_holds_up_one_turn()
     {
-        var turns = new RolloutLimiter(clustersMost: 2, new FakeTimeProvider());
+        var turns = new RolloutLimiter(maxClusters: 2, new FakeTimeProvider());
         ObjectKey[] his = [new("his", "1"), new("his", "2")];
         Assert.All(his, key => Assert.True(turns.Saw(key, waits: true, isDone: false)));
         Assert.True(turns.Saw(new("other", "1"), waits: true, isDone: false));
@@ -130,7 +130,7 @@ public sealed class RolloutTests
     public void Nobody_waits_for_clusters_that_never_get_done_in_however_many_namespaces()
     {
         var time = new FakeTimeProvider();
-        var turns = new RolloutLimiter(clustersMost: 3, time);
+        var turns = new RolloutLimiter(maxClusters: 3, time);
         string[] his = ["his-1", "his-2", "his-3"];
         Assert.All(his, name => Assert.True(turns.Saw(new(name, "1"), waits: true, isDone: false)));
         time.Advance(TimeSpan.FromMinutes(5));
@@ -149,7 +149,7 @@ public sealed class RolloutTests
     public void An_image_with_which_no_cluster_gets_done_comes_to_one_more_every_five_minutes()
     {
         var time = new FakeTimeProvider();
-        var turns = new RolloutLimiter(clustersMost: 3, time);
+        var turns = new RolloutLimiter(maxClusters: 3, time);
         var next = 0;
         for (var minute = 0; minute < 30; minute += 5)
         {

@@ -35,17 +35,17 @@ public sealed class CacheQuotaTests
             return room.Take(ObjectReader.Read<StoreBackup>(backup.RootElement), backup.RootElement);
         }
 
-        var first = Enumerable.Range(0, 2 * CacheQuota.NamedMost).Select(Take).ToList();
+        var first = Enumerable.Range(0, 2 * CacheQuota.MaxReported).Select(Take).ToList();
         Assert.NotNull(first[0].Object);
-        Assert.Equal(CacheQuota.NamedMost, first.Count(read => read.Flaw is { LacksRoom: true }));
+        Assert.Equal(CacheQuota.MaxReported, first.Count(read => read.Flaw is { OverQuota: true }));
         Assert.Equal(new Reading<StoreBackup>(null, null), first[^1]);
-        Assert.True(room.HasUnnamed<StoreBackup>("a"));
-        Assert.False(room.HasUnnamed<StoreBackup>("b"));
-        Assert.False(room.HasUnnamed<StoreRestore>(null));
+        Assert.True(room.HasUnreported<StoreBackup>("a"));
+        Assert.False(room.HasUnreported<StoreBackup>("b"));
+        Assert.False(room.HasUnreported<StoreRestore>(null));
         // The next list tells of others when some are gone.
-        room.CountAnew<StoreBackup>(null);
-        Assert.False(room.HasUnnamed<StoreBackup>(null));
-        Assert.NotNull(Take(2 * CacheQuota.NamedMost).Flaw);
+        room.ResetRejections<StoreBackup>(null);
+        Assert.False(room.HasUnreported<StoreBackup>(null));
+        Assert.NotNull(Take(2 * CacheQuota.MaxReported).Flaw);
     }
 
     static bool IsTaken(CacheQuota room, string @namespace, int number, int bytes)

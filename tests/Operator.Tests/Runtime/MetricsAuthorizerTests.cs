@@ -24,10 +24,10 @@ public sealed class MetricsAuthorizerTests
         if (access is not null)
             server.Then(HttpStatusCode.Created, access);
         var gate = new MetricsAuthorizer(server.Api, new FakeTimeProvider());
-        Assert.Equal(code, await gate.JudgeAsync("Bearer abc", TestContext.Current.CancellationToken));
+        Assert.Equal(code, await gate.AuthorizeAsync("Bearer abc", TestContext.Current.CancellationToken));
         if (access is null)
             return;
-        Assert.Equal(code, await gate.JudgeAsync("Bearer abc", TestContext.Current.CancellationToken));
+        Assert.Equal(code, await gate.AuthorizeAsync("Bearer abc", TestContext.Current.CancellationToken));
         Assert.Equal(2, server.Seen.Count);
     }
 
@@ -43,7 +43,7 @@ public sealed class MetricsAuthorizerTests
         var gate = new MetricsAuthorizer(server.Api, new FakeTimeProvider());
         Assert.Equal(
             HttpStatusCode.ServiceUnavailable,
-            await gate.JudgeAsync("Bearer abc", TestContext.Current.CancellationToken)
+            await gate.AuthorizeAsync("Bearer abc", TestContext.Current.CancellationToken)
         );
     }
 
@@ -57,7 +57,7 @@ public sealed class MetricsAuthorizerTests
         var gate = new MetricsAuthorizer(server.Api, new FakeTimeProvider());
         Assert.Equal(
             HttpStatusCode.Unauthorized,
-            await gate.JudgeAsync(authorization, TestContext.Current.CancellationToken)
+            await gate.AuthorizeAsync(authorization, TestContext.Current.CancellationToken)
         );
         Assert.Empty(server.Seen);
     }

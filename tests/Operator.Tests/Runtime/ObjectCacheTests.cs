@@ -54,7 +54,7 @@ public sealed class ObjectCacheTests
         var flaw = new Unreadable("Pod", new ObjectKey("shop", "a"), "12", Cluster: null, "no room");
         store.Reject(flaw);
         Assert.NotNull(Get("a"));
-        store.Reject(flaw with { LacksRoom = true });
+        store.Reject(flaw with { OverQuota = true });
         Assert.Null(Get("a"));
     }
 

@@ -108,7 +108,7 @@ public sealed class ReflectorTests
             time.Advance(TimeSpan.FromSeconds(10));
             return server.Seen.Count == 5;
         });
-        Assert.True(reflector!.Silence < 3 * Reflector<V1Pod>.IdleMost, $"{reflector.Silence}");
+        Assert.True(reflector!.Silence < 3 * Reflector<V1Pod>.IdleTimeout, $"{reflector.Silence}");
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class ReflectorTests
             .Then(HttpStatusCode.OK, List(20, Large("b", 2), Large("c", 3), other));
         await RunUntil(server, () => store.Get(new ObjectKey("shop", "c")) is not null, new CacheQuota(100 << 10));
         Assert.Equal("abd", kept);
-        Assert.Equal((3, false), (store.Count, store.LacksRoom));
+        Assert.Equal((3, false), (store.Count, store.OverQuota));
     }
 
     [Fact]

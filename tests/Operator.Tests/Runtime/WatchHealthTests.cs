@@ -34,7 +34,7 @@ public sealed class WatchHealthTests
         Pass(minutes: 4, pods.Hear);
         time.Advance(TimeSpan.FromMinutes(1));
         pods.Hear();
-        Assert.Equal("the watch of Service has been silent for 300 s", health.Judge());
+        Assert.Equal("the watch of Service has been silent for 300 s", health.Check());
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class WatchHealthTests
         Pass(minutes: 4, Succeed);
         time.Advance(TimeSpan.FromMinutes(1));
         Succeed();
-        Assert.Equal("the watch of Pod has been silent for 300 s", health.Judge());
+        Assert.Equal("the watch of Pod has been silent for 300 s", health.Check());
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class WatchHealthTests
     {
         Pass(minutes: 60, () => { });
         time.Advance(TimeSpan.FromMinutes(1));
-        Assert.Equal("the API server has not been heard for 61 minutes", health.Judge());
+        Assert.Equal("the API server has not been heard for 61 minutes", health.Check());
     }
 
     /// <summary>Probed every ten seconds, and well each time.</summary>
@@ -62,7 +62,7 @@ public sealed class WatchHealthTests
         {
             time.Advance(TimeSpan.FromSeconds(10));
             meanwhile();
-            Assert.Null(health.Judge());
+            Assert.Null(health.Check());
         }
     }
 

@@ -130,7 +130,7 @@ sealed class SimulatedOperator : IDisposable
             tokens,
             events,
             Metrics,
-            new RolloutLimiter(clustersMost: 1, time),
+            new RolloutLimiter(maxClusters: 1, time),
             leadership.Own,
             log
         );
