@@ -40,7 +40,7 @@ public sealed class TokenBucket
     public static TokenBucket ForBytes(double bytesPerSecond, TimeSpan burst, TimeProvider time) =>
         new(bytesPerSecond, bytesPerSecond * burst.TotalSeconds, 0, time);
 
-    public bool TryAcquire() => TryAcquire();
+    public bool TryAcquire() => TryAcquire(out _);
 
     /// <param name="rejected">How many calls were rejected since the last successful one.</param>
     public bool TryAcquire(out int rejected)
