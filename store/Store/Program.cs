@@ -41,7 +41,7 @@ static Task<int> RunCommandAsync(string[] args)
 {
     var root = CommandTree.Create();
     return root.Subcommands.Any(command => command.Name == args[0])
-        ? CommandRunner.RunAsync(CommandRunner.Parse(root, args))
+        ? CommandInvoker.RunAsync(CommandInvoker.Parse(root, args))
         : StoreProcess.ExitAsync(new(ExitCode.InvalidConfiguration, CommandTree.Unknown(root, args[0])));
 }
 

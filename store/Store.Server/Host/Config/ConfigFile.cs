@@ -58,8 +58,8 @@ static class ConfigFile
     /// <summary>Each value under the name of its flag, in the form that the flag takes.</summary>
     /// <param name="notices">What is passed over: etcd takes what it does not know, and sample files hold keys of
     /// versions long gone.</param>
-    /// <exception cref="ConfigurationException">The file cannot be read, is not such YAML, or has a setting of security that
-    /// is not known: passed over, it would let in whom it was to keep out.</exception>
+    /// <exception cref="ConfigurationException">The file is unreadable or malformed, or has an unknown security
+    /// setting. Ignoring that could admit clients that it was meant to reject.</exception>
     public static IEnumerable<(Flag Flag, string Value)> Read(string path, ICollection<string> notices) =>
         Read(path, new(Name: "", Prefix: ""), Root(path), notices);
 
@@ -122,7 +122,7 @@ static class ConfigFile
         {
             using var text = new StreamReader(path);
             var yaml = new YamlStream();
-            yaml.Load(new ShallowYaml(new Parser(text)));
+            yaml.Load(new DepthLimitedParser(new Parser(text)));
             return yaml.Documents is []
                 ? []
                 : yaml.Documents[0].RootNode as YamlMappingNode

@@ -1,67 +1,51 @@
-using System.Text;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace Store.Server;
 
-/// <summary>
-/// The body of /debug/vars: Go's expvar as etcd fills it, with .NET's numbers under Go's names where they mean the
-/// same.
-/// </summary>
+/// <summary>The body of /debug/vars: Go's expvar as etcd fills it, with .NET's numbers under Go's names.</summary>
 static class ExpvarWriter
 {
-    public static string Write(INode loop)
-    {
-        using var body = new MemoryStream();
-        using (var json = new Utf8JsonWriter(body, new() { Indented = true }))
+    public static string Write(INode node) =>
+        new JsonObject
         {
-            json.WriteStartObject();
-            json.WriteStartArray("cmdline");
-            foreach (var argument in RedactedArguments.All)
-                json.WriteStringValue(argument);
-            json.WriteEndArray();
-            json.WriteNumber("file_descriptor_limit", (long)Math.Min(ProcessMetrics.FileLimit, long.MaxValue));
-            WriteMemory(json);
-            WriteRaft(json, loop);
-            json.WriteEndObject();
-        }
-        return Encoding.UTF8.GetString(body.ToArray()) + "\n";
-    }
+            ["cmdline"] = new JsonArray([.. RedactedArguments.All.Select(argument => (JsonNode)argument)]),
+            ["file_descriptor_limit"] = (long)Math.Min(ProcessMetrics.FileLimit, long.MaxValue),
+            ["memstats"] = Memory(GC.GetGCMemoryInfo(GCKind.Any)),
+            ["raft.status"] = Consensus(node),
+        }.ToJsonString(new() { WriteIndented = true }) + "\n";
 
-    static void WriteMemory(Utf8JsonWriter json)
-    {
-        var heap = GC.GetGCMemoryInfo(GCKind.Any);
-        json.WriteStartObject("memstats");
-        json.WriteNumber("Alloc", GC.GetTotalMemory(forceFullCollection: false));
-        json.WriteNumber("TotalAlloc", GC.GetTotalAllocatedBytes());
-        json.WriteNumber("Sys", Environment.WorkingSet);
-        json.WriteNumber("HeapAlloc", heap.HeapSizeBytes);
-        json.WriteNumber("HeapSys", heap.TotalCommittedBytes);
-        json.WriteNumber("HeapIdle", heap.FragmentedBytes);
-        json.WriteNumber("PauseTotalNs", (long)(GC.GetTotalPauseDuration().TotalMilliseconds * 1e6));
-        json.WriteNumber("NumGC", GC.CollectionCount(0));
-        json.WriteEndObject();
-    }
+    static JsonObject Memory(GCMemoryInfo heap) =>
+        new()
+        {
+            ["Alloc"] = GC.GetTotalMemory(forceFullCollection: false),
+            ["TotalAlloc"] = GC.GetTotalAllocatedBytes(),
+            ["Sys"] = Environment.WorkingSet,
+            ["HeapAlloc"] = heap.HeapSizeBytes,
+            ["HeapSys"] = heap.TotalCommittedBytes,
+            ["HeapIdle"] = heap.FragmentedBytes,
+            ["PauseTotalNs"] = (long)GC.GetTotalPauseDuration().TotalNanoseconds,
+            ["NumGC"] = GC.CollectionCount(0),
+        };
 
-    static void WriteRaft(Utf8JsonWriter json, INode loop)
+    static JsonObject Consensus(INode node)
     {
-        var status = loop.Status;
-        json.WriteStartObject("raft.status");
-        json.WriteString("id", status.Id.ToString());
-        json.WriteNumber("term", status.Term.Value);
-        json.WriteNumber("commit", status.Commit.Value);
-        json.WriteNumber("applied", loop.View.Applied.Value);
-        json.WriteString("lead", status.Leader.ToString());
-        json.WriteString("raftState", "State" + status.Role);
-        json.WriteStartObject("progress");
+        var (status, progress) = (node.Status, new JsonObject());
         foreach (var follower in status.Followers)
+            progress[follower.Id.ToString()] = new JsonObject
+            {
+                ["match"] = follower.Match.Value,
+                ["active"] = follower.Active,
+                ["learner"] = follower.IsLearner,
+            };
+        return new()
         {
-            json.WriteStartObject(follower.Id.ToString());
-            json.WriteNumber("match", follower.Match.Value);
-            json.WriteBoolean("active", follower.Active);
-            json.WriteBoolean("learner", follower.IsLearner);
-            json.WriteEndObject();
-        }
-        json.WriteEndObject();
-        json.WriteEndObject();
+            ["id"] = status.Id.ToString(),
+            ["term"] = status.Term.Value,
+            ["commit"] = status.Commit.Value,
+            ["applied"] = node.View.Applied.Value,
+            ["lead"] = status.Leader.ToString(),
+            ["raftState"] = "State" + status.Role,
+            ["progress"] = progress,
+        };
     }
 }

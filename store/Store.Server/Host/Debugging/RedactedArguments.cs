@@ -1,6 +1,6 @@
 namespace Store.Server;
 
-/// <summary>The command line of this process, without what is secret.</summary>
+/// <summary>The command line of this process, with passwords redacted.</summary>
 static class RedactedArguments
 {
     public static IReadOnlyList<string> All { get; } = [.. Hide(Environment.GetCommandLineArgs())];

@@ -2,10 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Store.Server;
 
-/// <summary>
-/// What decides how a member stores, replicates and serves, under the names of etcd's line "starting an etcd server":
-/// people ask for this line first. Where and how logs and metrics are written is not in it.
-/// </summary>
+/// <summary>The fields of etcd's log line "starting an etcd server": the effective values of the settings that affect
+/// storage, replication and serving.</summary>
 static class StartupLogFields
 {
     public static KeyValuePair<string, object?>[] Of(ServerOptions options, bool isInitialized) =>

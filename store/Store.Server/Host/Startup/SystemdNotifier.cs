@@ -4,10 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Store.Server;
 
-/// <summary>
-/// Tells systemd that the member serves. Units of etcd are of "Type=notify": without this word systemd ends the process
-/// after a while.
-/// </summary>
+/// <summary>Reports readiness to systemd. etcd's units have Type=notify, and time out without it.</summary>
 static class SystemdNotifier
 {
     public static void NotifyReady(ILogger logger)

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Net.Client;
 using Store.Agent;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
@@ -64,11 +65,9 @@ static class EndpointHealthCommand
         try
         {
             using var member = new MemberClient(ConnectionOptions.Read(parsed, named[0]));
-            var list = await member.AskAsync(
-                (channel, headers) =>
-                    new Cluster.ClusterClient(channel)
-                        .MemberListAsync(new(), headers, cancellationToken: deadline)
-                        .ResponseAsync,
+            var list = await CallAsync(
+                member,
+                (channel, call) => new Cluster.ClusterClient(channel).MemberListAsync(new(), call),
                 deadline
             );
             return [.. list.Members.SelectMany(one => one.ClientURLs)];
@@ -98,20 +97,15 @@ static class EndpointHealthCommand
         return new(endpoint, Stopwatch.GetElapsedTime(started), why);
     }
 
-    /// <summary>Null when it answers. A user who may not read the key has heard so from a quorum.</summary>
+    /// <summary>Returns null on success. A denied read also succeeds, since it took a quorum.</summary>
     static async Task<string?> ReadAsync(MemberClient member, CancellationToken deadline)
     {
         try
         {
-            await member.AskAsync(
-                (channel, headers) =>
-                    new KV.KVClient(channel)
-                        .RangeAsync(
-                            new() { Key = ByteString.CopyFromUtf8("health") },
-                            headers,
-                            cancellationToken: deadline
-                        )
-                        .ResponseAsync,
+            await CallAsync(
+                member,
+                (channel, call) =>
+                    new KV.KVClient(channel).RangeAsync(new() { Key = ByteString.CopyFromUtf8("health") }, call),
                 deadline
             );
             return null;
@@ -128,23 +122,31 @@ static class EndpointHealthCommand
     {
         try
         {
-            var answer = await member.AskAsync(
-                (channel, headers) =>
-                    new Maintenance.MaintenanceClient(channel)
-                        .AlarmAsync(new(), headers, cancellationToken: deadline)
-                        .ResponseAsync,
+            var response = await CallAsync(
+                member,
+                (channel, call) => new Maintenance.MaintenanceClient(channel).AlarmAsync(new(), call),
                 deadline
             );
-            return answer.Alarms.Count == 0
+            return response.Alarms.Count == 0
                 ? null
                 : "Active Alarm(s): "
-                    + string.Concat(answer.Alarms.Select(alarm => alarm.Alarm.ToString().ToUpperInvariant() + " "));
+                    + string.Concat(response.Alarms.Select(alarm => alarm.Alarm.ToString().ToUpperInvariant() + " "));
         }
         catch (Exception exception) when (exception is BackupException or OperationCanceledException)
         {
             return "Unable to fetch the alarm list";
         }
     }
+
+    static Task<T> CallAsync<T>(
+        MemberClient member,
+        Func<GrpcChannel, CallOptions, AsyncUnaryCall<T>> call,
+        CancellationToken deadline
+    ) =>
+        member.AskAsync(
+            (channel, headers) => call(channel, new(headers, cancellationToken: deadline)).ResponseAsync,
+            deadline
+        );
 
     /// <summary>What the member has said, or why it could not be asked.</summary>
     static string Describe(Exception exception) =>
@@ -153,7 +155,7 @@ static class EndpointHealthCommand
             RpcException { StatusCode: StatusCode.Cancelled or StatusCode.DeadlineExceeded } =>
                 "context deadline exceeded",
             RpcException { Status.DebugException: { } cause } => cause.GetBaseException().Message,
-            RpcException answer => answer.Status.Detail,
+            RpcException response => response.Status.Detail,
             _ when exception is OperationCanceledException => "context deadline exceeded",
             _ => exception.Message,
         };

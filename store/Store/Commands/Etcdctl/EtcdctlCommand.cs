@@ -39,9 +39,9 @@ static class EtcdctlCommand
         // Scripts pass these before or after any command, even one that only reads a file.
         foreach (var option in root.Options)
             option.Recursive = true;
-        var parsed = CommandRunner.Parse(root, arguments);
-        return CommandRunner.IsGroup(parsed)
+        var parsed = CommandInvoker.Parse(root, arguments);
+        return CommandInvoker.IsGroup(parsed)
             ? EtcdPrograms.RejectAsync(root, Unsupported)
-            : CommandRunner.RunAsync(parsed);
+            : CommandInvoker.RunAsync(parsed);
     }
 }

@@ -17,9 +17,9 @@ static class EtcdutlCommand
             EtcdPrograms.VersionCommand("etcdutl"),
             CommandOptions.WriteOut,
         };
-        var parsed = CommandRunner.Parse(root, arguments);
+        var parsed = CommandInvoker.Parse(root, arguments);
         return parsed.CommandResult.Command == root
             ? EtcdPrograms.RejectAsync(root, Unsupported)
-            : CommandRunner.RunAsync(parsed);
+            : CommandInvoker.RunAsync(parsed);
     }
 }

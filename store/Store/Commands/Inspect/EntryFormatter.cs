@@ -7,7 +7,7 @@ using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store;
 
-/// <summary>An entry of the log as people read it: what it does to which key, never a value or a password.</summary>
+/// <summary>Describes a log entry by its operation and key. It never prints a value or a password.</summary>
 static class EntryFormatter
 {
     const int KeyBytesMax = 80;

@@ -12,6 +12,13 @@ sealed class InspectionReport(TextWriter output)
 
     public void Section(string name, string text) => output.WriteLine(name.PadRight(Left) + text);
 
+    /// <summary>Prints nothing if there are no lines.</summary>
+    public void Section(string name, IEnumerable<string> lines)
+    {
+        foreach (var (index, line) in lines.Index())
+            Section(index == 0 ? name : "", line);
+    }
+
     public void Line(string text) => output.WriteLine(new string(' ', Left) + text);
 
     public void Disks(Volume data, Volume log)

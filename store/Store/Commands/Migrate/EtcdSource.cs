@@ -4,38 +4,36 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Store.Agent;
 using Store.Protocol.Etcdserverpb;
+using static Store.Protocol.Etcdserverpb.Maintenance;
 
 namespace Store;
 
-/// <summary>What `store migrate` asks of the etcd that is moved. Once it has answered, it is asked again for as long as
-/// it cannot be reached, one member after the other.</summary>
-/// <param name="members">Of one cluster.</param>
-/// <param name="tell">Told when it stops answering, and when it answers again.</param>
-sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> tell) : IDisposable
+/// <summary>The client of the etcd that is migrated. After its first response, transient failures are retried without
+/// limit, on one member after the other.</summary>
+/// <param name="members">Members of one cluster.</param>
+/// <param name="report">Receives a line when etcd becomes unreachable, and when it recovers.</param>
+sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> report) : IDisposable
 {
-    static readonly Version Oldest = new(3, 4);
-    static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-    static readonly TimeSpan CompactedPatience = TimeSpan.FromSeconds(1);
+    static readonly Version MinimumVersion = new(3, 4);
+    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
+    static readonly TimeSpan CompactedTimeout = TimeSpan.FromSeconds(1);
     static readonly ByteString Everything = ByteString.CopyFrom(0);
 
-    bool hasAnswered;
-    bool isSilent;
+    bool hasResponded;
+    bool isUnreachable;
     int failed;
-    int asked;
+    int current;
 
     /// <exception cref="MigrationException">It lacks what a move needs.</exception>
     public async Task RequireVersionAsync(CancellationToken cancellationToken)
     {
-        var status = await AskAsync(
-            (channel, headers) =>
-                new Maintenance.MaintenanceClient(channel)
-                    .StatusAsync(new(), headers, cancellationToken: cancellationToken)
-                    .ResponseAsync,
+        var status = await CallAsync(
+            (channel, call) => new MaintenanceClient(channel).StatusAsync(new(), call),
             cancellationToken
         );
-        if (Version.TryParse(status.Version.Split('-')[0], out var version) && version < Oldest)
+        if (Version.TryParse(status.Version.Split('-')[0], out var version) && version < MinimumVersion)
             throw new MigrationException(
-                $"etcd is of version {status.Version}; update it to {Oldest} or later first",
+                $"etcd is of version {status.Version}; update it to {MinimumVersion} or later first",
                 MigrationFailure.TooOld
             );
     }
@@ -47,69 +45,46 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> tell
         {
             try
             {
-                return (await members[asked].StatusAsync(cancellationToken)).Revision;
+                return (await members[current].StatusAsync(cancellationToken)).Revision;
             }
             catch (Exception e) when (e is BackupException or IOException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 if (last == 0)
                     throw MigrationException.Of(e.InnerException ?? e);
-                asked = (asked + 1) % members.Count;
+                current = (current + 1) % members.Count;
             }
         }
     }
 
-    /// <summary>Null when there is none.</summary>
+    /// <summary>Returns null if the key does not exist.</summary>
     public async Task<ByteString?> ValueAsync(string key, CancellationToken cancellationToken)
     {
-        var range = await AskAsync(
-            (channel, headers) =>
-                new KV.KVClient(channel)
-                    .RangeAsync(
-                        new() { Key = ByteString.CopyFromUtf8(key) },
-                        headers,
-                        cancellationToken: cancellationToken
-                    )
-                    .ResponseAsync,
-            cancellationToken
-        );
+        var range = await RangeAsync(new() { Key = ByteString.CopyFromUtf8(key) }, cancellationToken);
         return range.Kvs is [var pair, ..] ? pair.Value : null;
     }
 
-    /// <summary>After every write that was acknowledged before.</summary>
+    /// <summary>Returns the revision of a linearizable read.</summary>
     public async Task<(ulong Cluster, long Revision)> NewestAsync(CancellationToken cancellationToken)
     {
-        var range = await AskAsync(
-            (channel, headers) =>
-                new KV.KVClient(channel)
-                    .RangeAsync(
-                        new()
-                        {
-                            Key = Everything,
-                            RangeEnd = Everything,
-                            CountOnly = true,
-                        },
-                        headers,
-                        cancellationToken: cancellationToken
-                    )
-                    .ResponseAsync,
-            cancellationToken
-        );
+        var count = new RangeRequest
+        {
+            Key = Everything,
+            RangeEnd = Everything,
+            CountOnly = true,
+        };
+        var range = await RangeAsync(count, cancellationToken);
         return (range.Header.ClusterId, range.Header.Revision);
     }
 
     /// <summary>Rises with every change of users and roles; null where etcd does not tell, as before 3.5.</summary>
     public async Task<ulong?> UsersRevisionAsync(CancellationToken cancellationToken) =>
-        await AskAsync<ulong?>(
-            async (channel, headers) =>
+        await RetryAsync<ulong?>(
+            async (channel, options) =>
             {
                 try
                 {
-                    var status = await new Auth.AuthClient(channel).AuthStatusAsync(
-                        new(),
-                        headers,
-                        cancellationToken: cancellationToken
-                    );
+                    var status = await new Auth.AuthClient(channel).AuthStatusAsync(new(), options);
                     return status.AuthRevision;
                 }
                 catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
@@ -122,26 +97,19 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> tell
 
     public async Task<bool> HasUsersAsync(CancellationToken cancellationToken)
     {
-        var answer = await AskAsync(
-            (channel, headers) =>
-                new Auth.AuthClient(channel)
-                    .UserListAsync(new(), headers, cancellationToken: cancellationToken)
-                    .ResponseAsync,
+        var response = await CallAsync(
+            (channel, call) => new Auth.AuthClient(channel).UserListAsync(new(), call),
             cancellationToken
         );
-        return answer.Users.Count > 0;
+        return response.Users.Count > 0;
     }
 
     public Task SaveAsync(string path, CancellationToken cancellationToken) =>
-        AskAsync(
-            async (channel, headers) =>
+        RetryAsync(
+            async (channel, options) =>
             {
                 await using var file = PrivateFile.Create(path, bufferSize: 1 << 20);
-                using var call = new Maintenance.MaintenanceClient(channel).Snapshot(
-                    new(),
-                    headers,
-                    cancellationToken: cancellationToken
-                );
+                using var call = new MaintenanceClient(channel).Snapshot(new(), options);
                 while (await call.ResponseStream.MoveNext(cancellationToken))
                     await file.WriteAsync(call.ResponseStream.Current.Blob.Memory, cancellationToken);
                 return true;
@@ -162,10 +130,10 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> tell
     {
         // A login that has run out is made anew by a question, not by a watch.
         await NewestAsync(cancellationToken);
-        using var watch = await AskAsync(
-            async (channel, headers) =>
+        using var watch = await RetryAsync(
+            async (channel, options) =>
             {
-                var call = new Watch.WatchClient(channel).Watch(headers, cancellationToken: cancellationToken);
+                var call = new Watch.WatchClient(channel).Watch(options);
                 var create = new WatchCreateRequest
                 {
                     Key = key,
@@ -193,14 +161,14 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> tell
     public async Task<long> CompactedAsync(CancellationToken cancellationToken)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        enough.CancelAfter(CompactedPatience);
+        enough.CancelAfter(CompactedTimeout);
         try
         {
             // A key that nobody has, from the very beginning: the only news is that this cannot be told any more.
-            await foreach (var news in WatchAsync(Everything, ByteString.Empty, from: 1, enough.Token))
+            await foreach (var response in WatchAsync(Everything, ByteString.Empty, from: 1, enough.Token))
             {
-                if (news.Canceled)
-                    return news.CompactRevision;
+                if (response.Canceled)
+                    return response.CompactRevision;
             }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -211,27 +179,22 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> tell
     }
 
     /// <summary>Zero when it is gone.</summary>
-    public async Task<long> LeaseSecondsAsync(long lease, CancellationToken cancellationToken) =>
-        (
-            await AskAsync(
-                (channel, headers) =>
-                    new Lease.LeaseClient(channel)
-                        .LeaseTimeToLiveAsync(new() { ID = lease }, headers, cancellationToken: cancellationToken)
-                        .ResponseAsync,
-                cancellationToken
-            )
-        ).GrantedTTL;
+    public async Task<long> LeaseSecondsAsync(long lease, CancellationToken cancellationToken)
+    {
+        var response = await CallAsync(
+            (channel, call) => new Lease.LeaseClient(channel).LeaseTimeToLiveAsync(new() { ID = lease }, call),
+            cancellationToken
+        );
+        return response.GrantedTTL;
+    }
 
     public async Task<IReadOnlyList<long>> LeasesAsync(CancellationToken cancellationToken)
     {
-        var answer = await AskAsync(
-            (channel, headers) =>
-                new Lease.LeaseClient(channel)
-                    .LeaseLeasesAsync(new(), headers, cancellationToken: cancellationToken)
-                    .ResponseAsync,
+        var response = await CallAsync(
+            (channel, call) => new Lease.LeaseClient(channel).LeaseLeasesAsync(new(), call),
             cancellationToken
         );
-        return [.. answer.Leases.Select(lease => lease.ID)];
+        return [.. response.Leases.Select(lease => lease.ID)];
     }
 
     /// <summary>Of everything. The revision is not named: where etcd was compacted just there, it would tell what the
@@ -243,15 +206,12 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> tell
         {
             // After this the member that is asked has the revision. Another one may be asked next.
             await NewestAsync(cancellationToken);
-            var answer = await AskAsync(
-                (channel, headers) =>
-                    new Maintenance.MaintenanceClient(channel)
-                        .HashKVAsync(new(), headers, cancellationToken: cancellationToken)
-                        .ResponseAsync,
+            var response = await CallAsync(
+                (channel, call) => new MaintenanceClient(channel).HashKVAsync(new(), call),
                 cancellationToken
             );
-            if (answer.Header.Revision >= revision)
-                return answer;
+            if (response.Header.Revision >= revision)
+                return response;
         }
     }
 
@@ -259,24 +219,21 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> tell
     /// Under this alarm every member of etcd refuses every change ("etcdserver: corrupt cluster"), also the end of a
     /// lease, and goes on to answer reads, watches and HashKV. `etcdctl alarm disarm` ends it.
     /// </summary>
-    public Task FreezeAsync(bool frozen, CancellationToken cancellationToken) =>
-        AskAsync(
-            (channel, headers) =>
-                new Maintenance.MaintenanceClient(channel)
-                    .AlarmAsync(
-                        new()
-                        {
-                            Action = frozen
-                                ? AlarmRequest.Types.AlarmAction.Activate
-                                : AlarmRequest.Types.AlarmAction.Deactivate,
-                            Alarm = AlarmType.Corrupt,
-                        },
-                        headers,
-                        cancellationToken: cancellationToken
-                    )
-                    .ResponseAsync,
+    public Task FreezeAsync(bool frozen, CancellationToken cancellationToken)
+    {
+        var action = frozen ? AlarmRequest.Types.AlarmAction.Activate : AlarmRequest.Types.AlarmAction.Deactivate;
+        var request = new AlarmRequest { Action = action, Alarm = AlarmType.Corrupt };
+        return CallAsync(
+            (channel, call) => new MaintenanceClient(channel).AlarmAsync(request, call),
             cancellationToken
         );
+    }
+
+    Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellationToken) =>
+        CallAsync((channel, call) => new KV.KVClient(channel).RangeAsync(request, call), cancellationToken);
+
+    Task<T> CallAsync<T>(Func<GrpcChannel, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellationToken) =>
+        RetryAsync((channel, options) => call(channel, options).ResponseAsync, cancellationToken);
 
     async Task<bool> NextAsync(IAsyncStreamReader<WatchResponse> stream, CancellationToken cancellationToken)
     {
@@ -287,44 +244,48 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> tell
         catch (Exception e) when (e is RpcException or IOException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (!MigrationException.IsPassing(e))
+            if (!MigrationException.IsTransient(e))
                 throw MigrationException.Of(e);
-            Silent(e);
+            FailOver(e);
             return false;
         }
     }
 
-    async Task<T> AskAsync<T>(Func<GrpcChannel, Metadata, Task<T>> question, CancellationToken cancellationToken)
+    async Task<T> RetryAsync<T>(Func<GrpcChannel, CallOptions, Task<T>> call, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                var answer = await members[asked].AskAsync(question, cancellationToken);
-                if (isSilent)
-                    tell("etcd answers again");
-                (hasAnswered, isSilent) = (true, false);
-                return answer;
+                var response = await members[current]
+                    .AskAsync(
+                        (channel, headers) => call(channel, new(headers, cancellationToken: cancellationToken)),
+                        cancellationToken
+                    );
+                if (isUnreachable)
+                    report("etcd answers again");
+                (hasResponded, isUnreachable) = (true, false);
+                return response;
             }
             catch (Exception e) when (e is BackupException { InnerException: RpcException } or HttpIOException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 var failure = e is BackupException ? e.InnerException! : e;
-                if (!MigrationException.IsPassing(failure) || (!hasAnswered && ++failed >= members.Count))
+                if (!MigrationException.IsTransient(failure) || (!hasResponded && ++failed >= members.Count))
                     throw MigrationException.Of(failure);
-                Silent(failure);
+                FailOver(failure);
             }
-            await Task.Delay(Pause, cancellationToken);
+            await Task.Delay(RetryDelay, cancellationToken);
         }
     }
 
     /// <summary>The next member is asked from now on.</summary>
-    void Silent(Exception failure)
+    void FailOver(Exception failure)
     {
-        asked = (asked + 1) % members.Count;
-        if (!isSilent && hasAnswered)
-            tell($"etcd does not answer, and is asked again: {MigrationException.Words(failure)}");
-        isSilent = hasAnswered;
+        current = (current + 1) % members.Count;
+        if (!isUnreachable && hasResponded)
+            report($"etcd does not answer, and is asked again: {MigrationException.Describe(failure)}");
+        isUnreachable = hasResponded;
     }
 
     public void Dispose()

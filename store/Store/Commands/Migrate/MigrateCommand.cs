@@ -71,7 +71,7 @@ static class MigrateCommand
         }
         catch (Exception e) when (e is OperationCanceledException || MigrationException.IsExpected(e))
         {
-            return CommandRunner.Fail(parsed, e is OperationCanceledException ? "given up" : e.Message);
+            return CommandInvoker.Fail(parsed, e is OperationCanceledException ? "given up" : e.Message);
         }
     }
 

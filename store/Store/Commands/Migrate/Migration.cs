@@ -7,22 +7,21 @@ using Store.Storage;
 namespace Store;
 
 /// <summary>
-/// A running etcd becomes the first member of a cluster of the store:
-/// 1. its snapshot is copied, with every revision, lease and user;
-/// 2. its watch is followed from there;
-/// 3. when somebody says so, etcd takes no more writes, the rest is taken over, and both are compared;
-/// 4. only then the data directory is a member's.
-/// A compaction that overtakes the watch, and users that were changed, or may have been, lead back to 1. Whatever ends
-/// it before 4 leaves etcd as it was. Only a process that is killed between 3 and 4 leaves it without writes: then
-/// `etcdctl alarm disarm` lets it go on.
+/// Migrates a running etcd to the first member of a new cluster:
+/// 1. Copy etcd's snapshot, with every revision, lease and user.
+/// 2. Follow etcd's watch from the snapshot's revision.
+/// 3. On request, block writes in etcd, copy the rest, and compare the hashes.
+/// 4. Finish the data directory; a member rejects it until then.
+/// The migration restarts at step 1 if a compaction overtakes the watch, or if users may have changed. A failure before
+/// step 4 leaves etcd unchanged. If the process is killed between steps 3 and 4, `etcdctl alarm disarm` unblocks etcd.
 /// </summary>
 /// <param name="switchOver">When it is time for 3.</param>
-sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, Action<string> tell)
+sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, Action<string> log)
 {
     /// <summary>It may follow for days: what etcd gives up is given up here, too.</summary>
     const long RevisionsBetweenCompactions = 5_000;
 
-    static readonly TimeSpan ThawPatience = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan ThawTimeout = TimeSpan.FromSeconds(5);
 
     ulong cluster;
     volatile WatchReplayer? copy;
@@ -43,7 +42,7 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
     public ulong Cluster => cluster;
 
     /// <summary>Why it copies once more; null the first time.</summary>
-    public string? Anew { get; private set; }
+    public string? RestartReason { get; private set; }
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -60,15 +59,15 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
 
     async Task ThawAsync()
     {
-        using var enough = new CancellationTokenSource(ThawPatience);
+        using var cancellation = new CancellationTokenSource(ThawTimeout);
         try
         {
-            await etcd.FreezeAsync(false, enough.Token);
-            tell("etcd takes writes again");
+            await etcd.FreezeAsync(false, cancellation.Token);
+            log("etcd takes writes again");
         }
         catch (Exception e) when (e is OperationCanceledException or MigrationException)
         {
-            tell("etcd does not answer, and still takes no writes: `etcdctl alarm disarm` lets it go on");
+            log("etcd does not answer, and still takes no writes: `etcdctl alarm disarm` lets it go on");
         }
     }
 
@@ -89,24 +88,24 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
                 return false;
             frozen = Stopwatch.GetTimestamp();
             await etcd.FreezeAsync(true, stopping);
-            tell("etcd takes no more writes");
+            log("etcd takes no more writes");
         }
         if (!await FollowAsync(history, (await etcd.NewestAsync(stopping)).Revision, stopping))
             return false;
         if (await etcd.UsersRevisionAsync(stopping) != users)
         {
-            tell(Anew = "users or roles were changed since the copy: copying anew");
+            log(RestartReason = "users or roles were changed since the copy: copying anew");
             return false;
         }
         if (mayMissUsers && (!draft.State.View.Auth.Users.IsEmpty || await etcd.HasUsersAsync(stopping)))
         {
-            tell(Anew = "this etcd does not tell whether users were changed since the copy: copying anew");
+            log(RestartReason = "this etcd does not tell whether users were changed since the copy: copying anew");
             return false;
         }
         await history.TakeLeasesAsync(await etcd.LeasesAsync(stopping));
         var hash = await CompareAsync(draft.State, history, stopping);
         draft.Finish();
-        tell(
+        log(
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"both hold the same after {Stopwatch.GetElapsedTime(frozen.Value).TotalSeconds:0.0} s:"
@@ -146,7 +145,7 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
                 },
                 new(BumpRevision: 0, MarkCompacted: false)
             );
-            tell(
+            log(
                 $"copied etcd's cluster {cluster:x} at revision {draft.Restored.Revision}:"
                     + $" {draft.State.View.KeyCount} keys, {draft.Restored.Leases} leases"
             );
@@ -163,57 +162,56 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
     {
         if (!await FollowAsync(history, (await etcd.NewestAsync(stopping)).Revision, stopping))
             return false;
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var told = switchOver.Told(enough.Token);
-        tell(
-            $"caught up at revision {history.Revision}{(told.IsCompleted ? "" : $", and following; {switchOver.How}")}"
-        );
-        var following = FollowAsync(history, long.MaxValue, enough.Token);
-        var isTold = await Task.WhenAny(following, told) == told;
-        await enough.CancelAsync();
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        var requested = switchOver.Requested(cancellation.Token);
+        var next = requested.IsCompleted ? "" : $", and following; {switchOver.Instructions}";
+        log($"caught up at revision {history.Revision}{next}");
+        var following = FollowAsync(history, long.MaxValue, cancellation.Token);
+        var isRequested = await Task.WhenAny(following, requested) == requested;
+        await cancellation.CancelAsync();
         var isCurrent = true;
         try
         {
             isCurrent = await following;
         }
-        catch (OperationCanceledException) when (isTold && !stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (isRequested && !stopping.IsCancellationRequested)
         {
             // It ends because it is time to switch over.
         }
         // Unless the waiting itself has failed: then nobody has said so.
-        if (isTold)
-            await told;
+        if (isRequested)
+            await requested;
         return isCurrent;
     }
 
     /// <summary>False when a compaction has overtaken it.</summary>
-    async Task<bool> FollowAsync(WatchReplayer history, long until, CancellationToken enough)
+    async Task<bool> FollowAsync(WatchReplayer history, long until, CancellationToken cancellation)
     {
         var askedAt = history.Revision;
         while (history.Revision < until)
         {
-            await foreach (var news in etcd.WatchAsync(history.Revision + 1, enough))
+            await foreach (var response in etcd.WatchAsync(history.Revision + 1, cancellation))
             {
-                if (news.Header.ClusterId != cluster)
+                if (response.Header.ClusterId != cluster)
                     throw new MigrationException(
-                        $"another cluster answers now, {news.Header.ClusterId:x} and not {cluster:x}; begin anew"
+                        $"another cluster answers now, {response.Header.ClusterId:x} and not {cluster:x}; begin anew"
                     );
-                if (news.Canceled && news.CompactRevision > history.Revision)
+                if (response.Canceled && response.CompactRevision > history.Revision)
                 {
-                    tell(
-                        Anew =
-                            $"etcd has compacted up to revision {news.CompactRevision} meanwhile: copying"
+                    log(
+                        RestartReason =
+                            $"etcd has compacted up to revision {response.CompactRevision} meanwhile: copying"
                             + " anew. Should it go on so, have etcd compact less often until it is moved"
                     );
                     return false;
                 }
-                if (news.Canceled)
-                    throw new MigrationException($"etcd ends the watch: {news.CancelReason}");
-                await history.TakeAsync(news.Events);
+                if (response.Canceled)
+                    throw new MigrationException($"etcd ends the watch: {response.CancelReason}");
+                await history.TakeAsync(response.Events);
                 if (history.Revision >= askedAt + RevisionsBetweenCompactions)
                 {
                     askedAt = history.Revision;
-                    history.Compact(await etcd.CompactedAsync(enough));
+                    history.Compact(await etcd.CompactedAsync(cancellation));
                 }
                 if (history.Revision >= until)
                     break;
@@ -243,6 +241,6 @@ enum MigrationStage
     SwitchingOver,
 }
 
-/// <param name="Told">Completes when somebody has said so.</param>
-/// <param name="How">How to say so.</param>
-sealed record SwitchOver(Func<CancellationToken, Task> Told, string How);
+/// <param name="Requested">Completes when the user requests the switchover.</param>
+/// <param name="Instructions">Tells the user how to request it.</param>
+sealed record SwitchOver(Func<CancellationToken, Task> Requested, string Instructions);

@@ -26,27 +26,27 @@ sealed class MigrationException(string message, MigrationFailure reason = Migrat
     public MigrationFailure Reason { get; } = reason;
 
     /// <summary>Of what etcd, or the way to it, has answered.</summary>
-    public static MigrationException Of(Exception refusal)
+    public static MigrationException Of(Exception failure)
     {
-        var (words, cause) = (Words(refusal), Cause(refusal));
+        var (detail, cause) = (Describe(failure), Cause(failure));
         if (cause is AuthenticationException)
             return new(
                 "etcd's certificate is refused: it is of another authority than was given, or not for this"
-                    + $" host ({words})",
+                    + $" host ({detail})",
                 MigrationFailure.CertificateRefused
             );
         // Under TLS 1.3 a server refuses a certificate after the handshake, and the connection ends with an alert.
         if (cause?.ToString().Contains("alert", StringComparison.OrdinalIgnoreCase) == true)
             return new(
-                $"etcd refuses the connection: it wants a client certificate of its own authority ({words})",
+                $"etcd refuses the connection: it wants a client certificate of its own authority ({detail})",
                 MigrationFailure.CertificateRefused
             );
         if (
-            refusal is RpcException { StatusCode: StatusCode.Unauthenticated or StatusCode.PermissionDenied }
-            || words.Contains("user name is empty", StringComparison.Ordinal)
-            || words.Contains("invalid user ID or password", StringComparison.Ordinal)
+            failure is RpcException { StatusCode: StatusCode.Unauthenticated or StatusCode.PermissionDenied }
+            || detail.Contains("user name is empty", StringComparison.Ordinal)
+            || detail.Contains("invalid user ID or password", StringComparison.Ordinal)
         )
-            return new($"etcd does not let this in: {words}; give root's password", MigrationFailure.LoginRefused);
+            return new($"etcd does not let this in: {detail}; give root's password", MigrationFailure.LoginRefused);
         // The one that is written to when the alert comes says less.
         if (cause is ObjectDisposedException or HttpIOException)
             return new(
@@ -54,9 +54,9 @@ sealed class MigrationException(string message, MigrationFailure reason = Migrat
                     + " certificate of its own authority",
                 MigrationFailure.ConnectionClosed
             );
-        return IsPassing(refusal)
-            ? new($"etcd does not answer: {words}", MigrationFailure.Unreachable)
-            : new($"etcd refuses it: {words}");
+        return IsTransient(failure)
+            ? new($"etcd does not answer: {detail}", MigrationFailure.Unreachable)
+            : new($"etcd refuses it: {detail}");
     }
 
     /// <summary>Returns whether the exception is a failure of the migration, as opposed to a bug.</summary>
@@ -70,10 +70,10 @@ sealed class MigrationException(string message, MigrationFailure reason = Migrat
                 or IOException
                 or UnauthorizedAccessException;
 
-    public static string Words(Exception failure) =>
+    public static string Describe(Exception failure) =>
         failure is RpcException { Status: var status } ? Cause(failure)?.Message ?? status.Detail : failure.Message;
 
-    public static bool IsPassing(Exception failure) =>
+    public static bool IsTransient(Exception failure) =>
         failure
             is IOException
                 or RpcException

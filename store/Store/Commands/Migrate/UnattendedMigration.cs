@@ -22,12 +22,12 @@ sealed class UnattendedMigration(
     ServerOptions member,
     string switchFile,
     PodIdentity? pod,
-    Action<string> tell
+    Action<string> log
 )
 {
-    static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
-    static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
-    static readonly TimeSpan LookForSwitch = TimeSpan.FromMilliseconds(200);
+    static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan StatusInterval = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan SwitchFileInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Why the switch file could not be read, as it was told last.</summary>
     string? unreadable;
@@ -38,16 +38,16 @@ sealed class UnattendedMigration(
         var (clusterId, self, _) = InitialMembership.Of(member);
         if (SnapshotRestore.IsDone(member.DataDirectory, member.WalDirectory, new(clusterId, self)))
         {
-            tell($"{member.DataDirectory} holds this member already");
+            log($"{member.DataDirectory} holds this member already");
             return;
         }
         await using var server = await Agent.SidecarServer.ListenPlaintextAsync(
             "listen-status-urls",
             listen,
-            application => application.Run(AnswerAsync)
+            application => application.Run(ServeStatusAsync)
         );
         while (!await TryAsync(stopping))
-            await Task.Delay(Pause, stopping);
+            await Task.Delay(RetryDelay, stopping);
     }
 
     /// <summary>False when something is wrong.</summary>
@@ -55,14 +55,14 @@ sealed class UnattendedMigration(
     {
         try
         {
-            using var etcd = open(tell);
+            using var etcd = open(log);
             if (pod is not null)
                 await RequireAnotherKubernetesAsync(etcd, pod, stopping);
             var migration = new Migration(
                 etcd,
                 member,
-                new(UntilToldAsync, $"{switchFile} says when to switch over"),
-                tell
+                new(UntilRequestedAsync, $"{switchFile} says when to switch over"),
+                log
             );
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
             var watching = WatchAsync(etcd, migration, ending.Token);
@@ -86,7 +86,7 @@ sealed class UnattendedMigration(
                 _ => MigrationFailure.Failed,
             };
             if (report.Message != e.Message)
-                tell(e.Message);
+                log(e.Message);
             report = report with { Reason = reason.ToString(), Message = e.Message };
             return false;
         }
@@ -106,13 +106,13 @@ sealed class UnattendedMigration(
             );
     }
 
-    async Task UntilToldAsync(CancellationToken enough)
+    async Task UntilRequestedAsync(CancellationToken cancellation)
     {
-        while (!IsTold())
-            await Task.Delay(LookForSwitch, enough);
+        while (!IsRequested())
+            await Task.Delay(SwitchFileInterval, cancellation);
     }
 
-    bool IsTold()
+    bool IsRequested()
     {
         try
         {
@@ -126,7 +126,7 @@ sealed class UnattendedMigration(
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             if (unreadable != e.Message)
-                tell($"--switch-file cannot be read: {e.Message}");
+                log($"--switch-file cannot be read: {e.Message}");
             unreadable = e.Message;
             return false;
         }
@@ -140,7 +140,7 @@ sealed class UnattendedMigration(
         while (true)
         {
             var asked = Stopwatch.GetTimestamp();
-            MigrationException? silence = null;
+            MigrationException? failure = null;
             long? newest = null;
             try
             {
@@ -148,9 +148,9 @@ sealed class UnattendedMigration(
             }
             catch (MigrationException e)
             {
-                silence = e;
+                failure = e;
             }
-            await Task.Delay(Look, ending);
+            await Task.Delay(StatusInterval, ending);
             var (stage, copied) = (migration.Stage, migration.Revision);
             if (newest is not null && copied >= newest)
                 current = asked;
@@ -164,13 +164,13 @@ sealed class UnattendedMigration(
                 Revision = newest ?? report.Revision,
                 CopiedRevision = copied,
                 LagSeconds = current is { } then ? (long)Stopwatch.GetElapsedTime(then).TotalSeconds : null,
-                Reason = silence?.Reason.ToString() ?? (over ? null : report.Reason),
-                Message = silence?.Message ?? (over ? null : migration.Anew ?? report.Message),
+                Reason = failure?.Reason.ToString() ?? (over ? null : report.Reason),
+                Message = failure?.Message ?? (over ? null : migration.RestartReason ?? report.Message),
             };
         }
     }
 
-    Task AnswerAsync(HttpContext http)
+    Task ServeStatusAsync(HttpContext http)
     {
         if (http.Request.Path != "/status")
         {

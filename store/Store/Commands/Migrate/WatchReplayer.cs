@@ -8,9 +8,8 @@ using Store.State;
 namespace Store;
 
 /// <summary>
-/// Repeats the changes of an etcd in a copy of it: each revision as one transaction, so that revisions, versions and
-/// creation come out the same, and whoever watched there can go on here. Nobody serves the copy meanwhile, so that its
-/// leases do not run out.
+/// Applies etcd's watch events to a copy, one transaction per revision. Revisions and versions therefore match, and
+/// watchers can resume on the copy. The copy is not served meanwhile, so its leases do not expire.
 /// </summary>
 /// <param name="secondsOf">What a lease was granted for; zero when it is gone.</param>
 sealed class WatchReplayer(StateMachine state, Func<long, Task<long>> secondsOf)

@@ -5,7 +5,7 @@ using Store.Storage;
 
 namespace Store;
 
-/// <summary>What a member's disk has of its cluster, with all of its log applied.</summary>
+/// <summary>A data directory that could become the only member, with its whole log applied.</summary>
 /// <param name="LastTerm">Of the newest entry in the log; <paramref name="Term"/> may be later.</param>
 /// <param name="LastWrite">See <see cref="WriteAheadLog.LastWriteIn"/>.</param>
 sealed record RecoveryCandidate(

@@ -2,29 +2,30 @@ using System.Globalization;
 
 namespace Store;
 
-/// <summary>The words of `store recover`.</summary>
+/// <summary>The output of `store recover`.</summary>
 static class RecoveryReport
 {
-    const int Left = 11;
-
     public static void Explain(RecoveryCandidate candidate, TextWriter output)
     {
-        void Line(string word, string text) => output.WriteLine(word.PadRight(Left) + text);
-
-        Line("DIRECTORY", candidate.Directory);
-        Line("MEMBER", $"{candidate.Name}, {candidate.Identity}");
-        Line("HAS", Has(candidate));
-        Line("", $"last write {InspectionReport.Moment(candidate.LastWrite)}");
-        var word = "MISSING";
-        foreach (var other in candidate.Others)
-        {
-            Line(word, $"{RecoveryCandidate.NameOf(other)} ({string.Join(", ", other.PeerUrls)}): will be removed");
-            word = "";
-        }
-        if (word.Length > 0)
+        var report = new InspectionReport(output);
+        report.Section("DIRECTORY", candidate.Directory);
+        report.Section("MEMBER", $"{candidate.Name}, {candidate.Identity}");
+        report.Section(
+            "HAS",
+            $"term {candidate.LastTerm}, index {candidate.LastIndex}, revision {candidate.Revision},"
+                + $" {candidate.Keys} keys"
+        );
+        report.Line($"last write {InspectionReport.Moment(candidate.LastWrite)}");
+        if (!candidate.Others.Any())
             return;
-        Line("LOST", "What only they had: all that was written later, and perhaps the newest writes before.");
-        Line("", "If another disk can still be read, compare them first: store recover --data-dir A --data-dir B");
+        report.Section(
+            "MISSING",
+            candidate.Others.Select(other =>
+                $"{RecoveryCandidate.NameOf(other)} ({string.Join(", ", other.PeerUrls)}): will be removed"
+            )
+        );
+        report.Section("LOST", "What only they had: all that was written later, and perhaps the newest writes before.");
+        report.Line("If another disk can still be read, compare them first: store recover --data-dir A --data-dir B");
     }
 
     /// <param name="candidates">The best first.</param>
@@ -69,10 +70,4 @@ static class RecoveryReport
             ? $"The usable directories have the same. Go on with any: {command}"
             : $"{best.Name} has the most. Go on with it: {command}";
     }
-
-    static string Has(RecoveryCandidate candidate) =>
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $"term {candidate.LastTerm}, index {candidate.LastIndex}, revision {candidate.Revision}, {candidate.Keys} keys"
-        );
 }

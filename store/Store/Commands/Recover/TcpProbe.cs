@@ -2,21 +2,21 @@ using System.Net.Sockets;
 
 namespace Store;
 
-/// <summary>Whether somebody listens at a URL.</summary>
+/// <summary>Checks whether a URL accepts TCP connections.</summary>
 static class TcpProbe
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
-    public static bool AnyAccepts(IEnumerable<string> urls) => urls.Any(Answers);
+    public static bool AnyAccepts(IEnumerable<string> urls) => urls.Any(Accepts);
 
-    static bool Answers(string url)
+    static bool Accepts(string url)
     {
         if (!Uri.TryCreate(url, UriKind.Absolute, out var address) || address.Host.Length == 0)
             return false;
         using var client = new TcpClient();
         try
         {
-            return client.ConnectAsync(address.Host, address.Port).Wait(Patience);
+            return client.ConnectAsync(address.Host, address.Port).Wait(Timeout);
         }
         catch (AggregateException)
         {

@@ -31,18 +31,19 @@ sealed record SalvageReport(
     public void Write(TextWriter output)
     {
         var report = new InspectionReport(output);
-        void Section(string name, IEnumerable<string> lines)
-        {
-            foreach (var (index, line) in lines.Index())
-                report.Section(index == 0 ? name : "", line);
-        }
-        Section("SOURCE", [$"{Salvage.Source}: {Salvage.Identity?.ToString() ?? "unknown member"} (not changed)"]);
-        Section("DAMAGE", Shortened([.. Salvage.Damage.Select(Describe)]).DefaultIfEmpty("none found in the data"));
-        Section("RECOVERED", Recovered());
-        Section("LOST", Lost().DefaultIfEmpty("nothing"));
-        Section("UNVERIFIED", Listed(Losses.UnverifiedKeys, "may be stale or wrongly present or absent; check them"));
-        Section("WARNING", Warnings());
-        Section("OUTPUT", Result());
+        report.Section("SOURCE", $"{Salvage.Source}: {Salvage.Identity?.ToString() ?? "unknown member"} (not changed)");
+        report.Section(
+            "DAMAGE",
+            Shortened([.. Salvage.Damage.Select(Describe)]).DefaultIfEmpty("none found in the data")
+        );
+        report.Section("RECOVERED", Recovered());
+        report.Section("LOST", Lost().DefaultIfEmpty("nothing"));
+        report.Section(
+            "UNVERIFIED",
+            Listed(Losses.UnverifiedKeys, "may be stale or wrongly present or absent; check them")
+        );
+        report.Section("WARNING", Warnings());
+        report.Section("OUTPUT", Result());
     }
 
     string Describe(FileDamage damage) => $"{Path.GetRelativePath(Salvage.Source, damage.Path)}: {damage.Problem}";

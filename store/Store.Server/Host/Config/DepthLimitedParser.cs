@@ -7,7 +7,7 @@ namespace Store.Server;
 /// Rejects deep nesting, and keys that are not scalars. YamlDotNet loads nodes and hashes keys recursively, so either
 /// could overflow the stack.
 /// </summary>
-sealed class ShallowYaml(IParser inner) : IParser
+sealed class DepthLimitedParser(IParser inner) : IParser
 {
     const int DepthMax = 32;
 

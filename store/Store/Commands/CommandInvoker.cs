@@ -11,7 +11,7 @@ using Store.Storage;
 namespace Store;
 
 /// <summary>Parses and runs a command. Invalid input and expected failures print one line and exit with 1.</summary>
-static class CommandRunner
+static class CommandInvoker
 {
     /// <summary>An argument that starts with @ is a key, not a file of arguments.</summary>
     static readonly ParserConfiguration Syntax = new() { ResponseFileTokenReplacer = null };
