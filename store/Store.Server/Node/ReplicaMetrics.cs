@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 
 namespace Store.Server;
 
-/// <summary>Gauges that are read off the member's state when somebody looks.</summary>
+/// <summary>Gauges that are read from the member's state on each scrape.</summary>
 static class ReplicaMetrics
 {
-    public static void Observe(ServerOptions options, MemberIdentity identity, INode loop, Func<StoreSize> size)
+    public static void Observe(NodeOptions options, MemberIdentity identity, INode loop, Func<StoreSize> size)
     {
         var id = identity.MemberId.ToString();
         MetricRegistry.Gauge(
@@ -109,12 +109,6 @@ static class ReplicaMetrics
         Constant("storecluster_build_info", "The store's own version, always 1.", ("version", ServerVersion.Own));
 
         MetricRegistry.Add(
-            "etcd_server_feature_enabled",
-            "gauge",
-            "Whether or not a feature is enabled. 1 is enabled, 0 is not.",
-            () => Features(options)
-        );
-        MetricRegistry.Add(
             "etcd_cluster_version",
             "gauge",
             "Which version is running. 1 for 'cluster_version' label with current cluster version",
@@ -162,10 +156,4 @@ static class ReplicaMetrics
         loop
             .View.Cluster.Members.Keys.Select(id => id.ToString())
             .Select(id => new Sample(Labels.Of(("Local", local), ("Remote", id)), 1));
-
-    static IEnumerable<Sample> Features(ServerOptions options) =>
-        options.FeatureGates.Select(gate => new Sample(
-            Labels.Of(("name", gate.Name), ("stage", gate.Stage)),
-            gate.IsOn ? 1 : 0
-        ));
 }

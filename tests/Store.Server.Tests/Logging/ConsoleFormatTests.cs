@@ -11,7 +11,9 @@ public class ConsoleFormatTests
     public void Fields_stand_at_the_end_of_the_line_as_one_JSON_object()
     {
         using var written = new MemoryStream();
-        using (var lines = new EtcdLoggerProvider([LogOutput.To(written)], new() { Json = false }, TimeProvider.System))
+        using (
+            var lines = new EtcdLoggerProvider([new StreamOutput(written)], new() { Json = false }, TimeProvider.System)
+        )
         {
             var logger = lines.CreateLogger("Store");
             Log.ClientListeners(logger, ["a:1", "b:1"]);
@@ -41,7 +43,11 @@ public class ConsoleFormatTests
         using var full = new FileStream("/dev/full", FileMode.Open, FileAccess.Write, FileShare.Write, bufferSize: 0);
         using var written = new MemoryStream();
         using (
-            var lines = new EtcdLoggerProvider([LogOutput.To(full), LogOutput.To(written)], new(), TimeProvider.System)
+            var lines = new EtcdLoggerProvider(
+                [new StreamOutput(full), new StreamOutput(written)],
+                new(),
+                TimeProvider.System
+            )
         )
             Log.Ready(lines.CreateLogger("Store"));
         Assert.Contains("ready to serve", Encoding.UTF8.GetString(written.ToArray()), StringComparison.Ordinal);
@@ -58,7 +64,7 @@ public class ConsoleFormatTests
             TimeZoneInfo.CreateCustomTimeZone("here", TimeSpan.FromMinutes(minutesAhead), "here", "here")
         );
         using var written = new MemoryStream();
-        using (var lines = new EtcdLoggerProvider([LogOutput.To(written)], new() { Json = false }, time))
+        using (var lines = new EtcdLoggerProvider([new StreamOutput(written)], new() { Json = false }, time))
             Log.Ready(lines.CreateLogger("Store"));
         Assert.StartsWith(expected + "\tinfo\t", Encoding.UTF8.GetString(written.ToArray()), StringComparison.Ordinal);
     }

@@ -70,7 +70,7 @@ public sealed class StrangersTests
     public async Task Made_up_members_are_said_for_a_while_and_then_counted()
     {
         using var log = new MemoryStream();
-        var logger = new EtcdLoggerProvider([LogOutput.To(log)], new(), TimeProvider.System).CreateLogger("Store");
+        var logger = new EtcdLoggerProvider([new StreamOutput(log)], new(), TimeProvider.System).CreateLogger("Store");
         await using var cluster = await NodeCluster.StartAsync(1, logger: logger);
         var start = Stopwatch.GetTimestamp();
         for (var id = 1UL; id <= 3 * TokenBucket.LogBurst; id++)

@@ -20,7 +20,7 @@ public sealed class TlsPeerTests : IDisposable
     {
         files.Write("ca.crt", authority.Pem);
         files.Write("peer", authority.Sign("peer"));
-        logger = new EtcdLoggerProvider([LogOutput.To(log)], new(), TimeProvider.System).CreateLogger("Store");
+        logger = new EtcdLoggerProvider([new StreamOutput(log)], new(), TimeProvider.System).CreateLogger("Store");
     }
 
     TlsOptions Mutual =>

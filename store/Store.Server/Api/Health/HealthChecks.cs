@@ -93,7 +93,7 @@ sealed class HealthChecks
             if (excluded.Contains(name))
                 continue;
             if (failures.TryAcquire(out var suppressed))
-                Log.HealthWithAlarm(logger, MaintenanceService.TextOf(alarm), suppressed);
+                HealthLog.HealthWithAlarm(logger, MaintenanceService.TextOf(alarm), suppressed);
             return "ALARM " + name;
         }
 
@@ -105,7 +105,7 @@ sealed class HealthChecks
         if (serializable || loop.ExpectsLeader)
             return null;
         if (failures.TryAcquire(out var suppressed))
-            Log.HealthWithoutLeader(logger, suppressed);
+            HealthLog.HealthWithoutLeader(logger, suppressed);
         return "RAFT NO LEADER";
     }
 
@@ -115,7 +115,7 @@ sealed class HealthChecks
         if (problem is null)
             return null;
         if (failures.TryAcquire(out var suppressed))
-            Log.HealthWithoutReads(logger, problem, suppressed);
+            HealthLog.HealthWithoutReads(logger, problem, suppressed);
         return "RANGE ERROR:" + problem;
     }
 
@@ -151,7 +151,7 @@ sealed class HealthChecks
 
         var details = string.Concat(lines.Select(l => l + "\n"));
         if (!healthy && failures.TryAcquire(out var suppressed))
-            Log.HealthCheckFailed(
+            HealthLog.HealthCheckFailed(
                 logger,
                 http.Request.Path,
                 details,

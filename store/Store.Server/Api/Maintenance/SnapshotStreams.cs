@@ -52,16 +52,16 @@ public sealed class SnapshotStreams(
             );
             var header = identity.Header(view.View.Revision, loop.Status);
             var (total, size) = (layout.SizeBytes, ByteSize.Of(layout.SizeBytes));
-            Log.DatabaseSending(logger, total, size);
+            MaintenanceLog.DatabaseSending(logger, total, size);
             await SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, left) =>
                 flow.SnapshotSendTimeout.SendAsync(
                     responseStream.WriteAsync(Response(header, blob, left), client.Ended)
                 )
             );
-            Log.ChecksumSending(logger, total, HashBytes);
+            MaintenanceLog.ChecksumSending(logger, total, HashBytes);
             var took = Stopwatch.GetElapsedTime(started);
             MaintenanceMetrics.SnapshotSeconds.Record(took.TotalSeconds);
-            Log.DatabaseSent(logger, total, size, GoDuration.Format(took));
+            MaintenanceLog.DatabaseSent(logger, total, size, GoDuration.Format(took));
         }
         catch (OperationCanceledException) when (client.Ended.IsCancellationRequested)
         {

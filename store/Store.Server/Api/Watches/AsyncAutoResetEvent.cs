@@ -1,60 +1,13 @@
-using System.Threading.Tasks.Sources;
+using System.Threading.Channels;
 
 namespace Store.Server;
 
-/// <summary>
-/// An allocation-free auto-reset event for a single waiter, which never continues on the thread that calls Set.
-/// </summary>
-sealed class AsyncAutoResetEvent : IValueTaskSource
+/// <summary>An auto-reset event for a single waiter, which never continues on the thread that calls Set.</summary>
+sealed class AsyncAutoResetEvent
 {
-    const int Idle = 0,
-        IsSet = 1,
-        Waiting = 2;
+    readonly Channel<bool> signal = Channel.CreateBounded<bool>(1);
 
-    ManualResetValueTaskSourceCore<bool> source = new() { RunContinuationsAsynchronously = true };
-    int state;
+    public void Set() => signal.Writer.TryWrite(true);
 
-    public void Set()
-    {
-        while (true)
-        {
-            switch (Volatile.Read(ref state))
-            {
-                case IsSet:
-                    return;
-                case Idle:
-                    if (Interlocked.CompareExchange(ref state, IsSet, Idle) == Idle)
-                        return;
-                    break;
-                default:
-                    if (Interlocked.CompareExchange(ref state, Idle, Waiting) != Waiting)
-                        break;
-                    source.SetResult(true);
-                    return;
-            }
-        }
-    }
-
-    /// <summary>For one waiter at a time.</summary>
-    public ValueTask WaitAsync()
-    {
-        if (Interlocked.CompareExchange(ref state, Idle, IsSet) == IsSet)
-            return default;
-        source.Reset();
-        if (Interlocked.CompareExchange(ref state, Waiting, Idle) == Idle)
-            return new(this, source.Version);
-        Volatile.Write(ref state, Idle);
-        return default;
-    }
-
-    void IValueTaskSource.GetResult(short token) => source.GetResult(token);
-
-    ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => source.GetStatus(token);
-
-    void IValueTaskSource.OnCompleted(
-        Action<object?> continuation,
-        object? state,
-        short token,
-        ValueTaskSourceOnCompletedFlags flags
-    ) => source.OnCompleted(continuation, state, token, flags);
+    public ValueTask<bool> WaitAsync() => signal.Reader.ReadAsync();
 }

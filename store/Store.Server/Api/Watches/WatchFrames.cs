@@ -1,42 +1,23 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Text;
+using Google.Protobuf;
+using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 using Store.State;
 
 namespace Store.Server;
 
 /// <summary>
-/// Watch responses in gRPC's framing (a zero byte, the length in four bytes, the message), written by hand into one
-/// pooled buffer. The events stand in the log as encoded KeyValues: sending one to a watcher is a copy.
+/// Encodes watch responses as gRPC frames in one pooled buffer. Events are stored as encoded KeyValues, so they are
+/// copied into the response without being parsed.
 /// </summary>
 sealed class WatchFrames(MemberIdentity identity) : IDisposable
 {
     const int PrefixBytes = 5;
     const int VarintBytesMax = 10;
-    const int HeaderBytesMax = 5 * (1 + VarintBytesMax);
 
-    const int NumberBytesMax = 1 + VarintBytesMax;
-    const int FlagBytes = 2;
-
-    /// <summary>A response at its largest, without a reason and events: watch_id and compact_revision are numbers;
-    /// created, canceled and fragment are flags.</summary>
-    const int EnvelopeBytesMax = PrefixBytes + 2 + HeaderBytesMax + 2 * NumberBytesMax + 3 * FlagBytes;
-
-    // Field number and wire type in etcdserverpb.WatchResponse, ResponseHeader and mvccpb.Event.
-    const byte HeaderTag = 1 << 3 | 2,
-        WatchIdTag = 2 << 3,
-        CreatedTag = 3 << 3,
-        CanceledTag = 4 << 3,
-        CompactRevisionTag = 5 << 3,
-        CancelReasonTag = 6 << 3 | 2,
-        FragmentTag = 7 << 3,
-        EventTag = 11 << 3 | 2;
-    const byte ClusterTag = 1 << 3,
-        MemberTag = 2 << 3,
-        RevisionTag = 3 << 3,
-        TermTag = 4 << 3,
-        LeaderTag = 5 << 3;
+    // Field numbers and wire types in etcdserverpb.WatchResponse and mvccpb.Event.
+    const byte EventTag = 11 << 3 | 2;
     const byte EventTypeTag = 1 << 3,
         KeyValueTag = 2 << 3 | 2,
         PreviousTag = 3 << 3 | 2;
@@ -44,9 +25,8 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     /// <summary>A larger buffer was for a large event, and goes with that.</summary>
     const int KeptBytesMax = 64 << 10;
 
-    readonly byte[] header = new byte[HeaderBytesMax];
-    int headerBytes;
-    (Revision, Term, NodeId Leader) headerOf = (new(-1), default, default);
+    /// <summary>Reused for the fields that precede the events of each response.</summary>
+    readonly WatchResponse envelope = new() { Header = new() };
 
     byte[] buffer = [];
     int length;
@@ -74,38 +54,21 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     /// <summary>A whole response without events.</summary>
     public void WriteNotice(in WatchAnswer answer, RaftStatus raft)
     {
-        var reason = ReasonOf(answer);
-        SetHeader(answer.Revision, raft);
-        Reserve(EnvelopeBytesMax + 2 + VarintBytesMax + Encoding.UTF8.GetMaxByteCount(reason.Length));
-        var prefix = length;
-        length += PrefixBytes;
-        WriteEnvelope(answer.WatchId);
-        if (answer.Kind is WatchAnswerKind.Created or WatchAnswerKind.Refused)
-            WriteField(CreatedTag, 1);
-        if (answer.Kind is WatchAnswerKind.Canceled or WatchAnswerKind.Compacted or WatchAnswerKind.Refused)
-            WriteField(CanceledTag, 1);
-        if (answer.Kind == WatchAnswerKind.Compacted)
-            WriteField(CompactRevisionTag, (ulong)answer.CompactRevision.Value);
-        if (reason.Length > 0)
+        var notice = new WatchResponse
         {
-            WriteField(CancelReasonTag, (ulong)Encoding.UTF8.GetByteCount(reason));
-            length += Encoding.UTF8.GetBytes(reason, buffer.AsSpan(length));
-        }
-        WritePrefix(prefix, length - prefix - PrefixBytes);
+            Header = identity.Header(answer.Revision, raft),
+            WatchId = answer.WatchId,
+            Created = answer.Kind is WatchAnswerKind.Created or WatchAnswerKind.Refused,
+            Canceled = answer.Kind is WatchAnswerKind.Canceled or WatchAnswerKind.Compacted or WatchAnswerKind.Refused,
+            CompactRevision = answer.Kind == WatchAnswerKind.Compacted ? answer.CompactRevision.Value : 0,
+            CancelReason = ReasonOf(answer),
+        };
+        WriteStart(notice, eventBytes: 0);
     }
 
     /// <summary>The start of a response; exactly the announced bytes of events must follow.</summary>
-    public void WriteEventsStart(long watchId, Revision revision, RaftStatus raft, bool moreFollows, long eventBytes)
-    {
-        SetHeader(revision, raft);
-        Reserve(EnvelopeBytesMax);
-        var prefix = length;
-        length += PrefixBytes;
-        WriteEnvelope(watchId);
-        if (moreFollows)
-            WriteField(FragmentTag, 1);
-        WritePrefix(prefix, length - prefix - PrefixBytes + eventBytes);
-    }
+    public void WriteEventsStart(long watchId, Revision revision, RaftStatus raft, bool moreFollows, long eventBytes) =>
+        WriteStart(Envelope(watchId, revision, raft, moreFollows), eventBytes);
 
     public void WriteEvent(in WatchEvent change, bool withPrevious)
     {
@@ -120,11 +83,8 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     }
 
     /// <summary>What the response takes without its events.</summary>
-    public int EnvelopeBytes(long watchId, Revision revision, RaftStatus raft)
-    {
-        SetHeader(revision, raft);
-        return 2 + headerBytes + (watchId == 0 ? 0 : 1 + Varint.Size((ulong)watchId));
-    }
+    public int EnvelopeBytes(long watchId, Revision revision, RaftStatus raft) =>
+        Envelope(watchId, revision, raft, moreFollows: false).CalculateSize();
 
     /// <summary>What the event takes in a response, tag and length included.</summary>
     public static int EventFieldBytes(in WatchEvent change, bool withPrevious)
@@ -140,33 +100,21 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
 
     static int FieldBytes(int bytes) => 1 + Varint.Size((ulong)bytes) + bytes;
 
-    void WriteEnvelope(long watchId)
+    WatchResponse Envelope(long watchId, Revision revision, RaftStatus raft, bool moreFollows)
     {
-        WriteBytes(HeaderTag, header.AsSpan(0, headerBytes));
-        if (watchId != 0)
-            WriteField(WatchIdTag, (ulong)watchId);
+        identity.Stamp(envelope.Header, raft);
+        (envelope.Header.Revision, envelope.WatchId, envelope.Fragment) = (revision.Value, watchId, moreFollows);
+        return envelope;
     }
 
-    void SetHeader(Revision revision, RaftStatus raft)
+    void WriteStart(WatchResponse response, long eventBytes)
     {
-        if (headerOf == (revision, raft.Term, raft.Leader))
-            return;
-        headerOf = (revision, raft.Term, raft.Leader);
-        var at = 0;
-        AddHeaderField(ClusterTag, identity.ClusterId, ref at);
-        AddHeaderField(MemberTag, identity.MemberId.Value, ref at);
-        AddHeaderField(RevisionTag, (ulong)revision.Value, ref at);
-        AddHeaderField(TermTag, raft.Term.Value, ref at);
-        AddHeaderField(LeaderTag, raft.Leader.Value, ref at);
-        headerBytes = at;
-    }
-
-    void AddHeaderField(byte tag, ulong value, ref int at)
-    {
-        if (value == 0)
-            return;
-        header[at++] = tag;
-        at += Varint.Write(header.AsSpan(at), value);
+        var size = response.CalculateSize();
+        Reserve(PrefixBytes + size);
+        buffer[length] = 0;
+        BinaryPrimitives.WriteUInt32BigEndian(buffer.AsSpan(length + 1), checked((uint)(size + eventBytes)));
+        response.WriteTo(buffer.AsSpan(length + PrefixBytes, size));
+        length += PrefixBytes + size;
     }
 
     void WriteField(byte tag, ulong value)
@@ -180,12 +128,6 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
         WriteField(tag, (ulong)bytes.Length);
         bytes.CopyTo(buffer.AsSpan(length));
         length += bytes.Length;
-    }
-
-    void WritePrefix(int at, long messageBytes)
-    {
-        buffer[at] = 0;
-        BinaryPrimitives.WriteUInt32BigEndian(buffer.AsSpan(at + 1), checked((uint)messageBytes));
     }
 
     void Reserve(int bytes)

@@ -28,12 +28,3 @@ static class TraceFlags
         };
     }
 }
-
-public sealed record TraceOptions
-{
-    /// <summary>Host and port of an OTLP collector that speaks gRPC in clear.</summary>
-    public required string Address { get; init; }
-    public string ServiceName { get; init; } = "etcd";
-    public string InstanceId { get; init; } = "";
-    public int SamplesPerMillion { get; init; }
-}

@@ -106,24 +106,6 @@ static partial class Log
     [LoggerMessage(Level = LogLevel.Error, Message = "a request failed unexpectedly")]
     public static partial void RequestFailed(ILogger logger, string method, int suppressed, Exception exception);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Health check error")]
-    public static partial void HealthCheckFailed(
-        ILogger logger,
-        string path,
-        string reason,
-        int statusCode,
-        int suppressed
-    );
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "serving /health false; no leader")]
-    public static partial void HealthWithoutLeader(ILogger logger, int suppressed);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "serving /health false due to an alarm")]
-    public static partial void HealthWithAlarm(ILogger logger, string alarm, int suppressed);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "serving /health false; Range fails")]
-    public static partial void HealthWithoutReads(ILogger logger, string error, int suppressed);
-
     [LoggerMessage(Level = LogLevel.Information, Message = "skipped leadership transfer; local server is not leader")]
     public static partial void TransferNotLeading(ILogger logger, string localMemberId, string currentLeaderMemberId);
 
@@ -152,15 +134,6 @@ static partial class Log
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "leadership transfer failed")]
     public static partial void TransferFailed(ILogger logger, string localMemberId, string error);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "sending database snapshot to client")]
-    public static partial void DatabaseSending(ILogger logger, long totalBytes, string size);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "sending database sha256 checksum to client")]
-    public static partial void ChecksumSending(ILogger logger, long totalBytes, int checksumSize);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "successfully sent database snapshot to client")]
-    public static partial void DatabaseSent(ILogger logger, long totalBytes, string size, string took);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "serving peer traffic")]
     public static partial void ServingPeers(ILogger logger, string address);

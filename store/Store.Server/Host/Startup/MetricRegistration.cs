@@ -6,10 +6,20 @@ namespace Store.Server;
 /// first event, because alerts compare it with zero.</summary>
 static class MetricRegistration
 {
-    public static void RegisterAll()
+    public static void RegisterAll(IEnumerable<FeatureGate> gates)
     {
         ProcessMetrics.Register();
         RuntimeMetrics.Register();
+        MetricRegistry.Add(
+            "etcd_server_feature_enabled",
+            "gauge",
+            "Whether or not a feature is enabled. 1 is enabled, 0 is not.",
+            () =>
+                gates.Select(gate => new Sample(
+                    Labels.Of(("name", gate.Name), ("stage", gate.Stage)),
+                    gate.IsOn ? 1 : 0
+                ))
+        );
         // Native AOT supports this call only with a constant type, so it cannot be a loop.
         RuntimeHelpers.RunClassConstructor(typeof(LogMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(ConnectionMetrics).TypeHandle);

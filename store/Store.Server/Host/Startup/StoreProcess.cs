@@ -88,8 +88,8 @@ public static class StoreProcess
         foreach (var notice in options.Notices)
             Log.ConfigurationNotice(logger, notice);
         var tls = ClientTls(options, logger);
-        MetricRegistration.RegisterAll();
-        using var traces = OtlpTraces.Start(options.Traces);
+        MetricRegistration.RegisterAll(options.FeatureGates);
+        using var traces = OtlpTraces.Start(options.Traces, ServerVersion.Etcd);
         await using var audit = AuditLog.Open(options.Audit, TimeProvider.System, options.Memory);
         if (audit is not null)
             ProcessExit.FlushOnCrash(audit.Flush);

@@ -11,9 +11,7 @@ namespace Store.Server;
 /// </summary>
 static class RpcSpans
 {
-    public const string SourceName = "etcd";
-
-    static readonly ActivitySource Source = new(SourceName);
+    static readonly ActivitySource Source = new(OtlpTraces.SourceName);
 
     static readonly FrozenDictionary<string, string> Works = new Dictionary<string, string>(StringComparer.Ordinal)
     {

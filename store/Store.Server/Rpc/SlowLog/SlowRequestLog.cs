@@ -43,7 +43,7 @@ sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger l
             "SlowRequest",
             "request stats",
             [
-                new("start time", EtcdLoggerProvider.TextOf(time.GetLocalNow() - took)),
+                new("start time", LogEntry.FormatTime(time.GetLocalNow() - took)),
                 new("time spent", GoDuration.Format(took)),
                 new("remote", request.Client.Name),
                 new("response type", request.Path),

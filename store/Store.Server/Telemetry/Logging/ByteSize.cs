@@ -2,17 +2,17 @@ using System.Globalization;
 
 namespace Store.Server;
 
-/// <summary>Formats byte counts as etcd's log does: 57 kB, 2.1 GB.</summary>
-static class ByteSize
+/// <summary>Formats byte counts as etcd's log and etcdutl do: 57 kB, 2.1 GB.</summary>
+public static class ByteSize
 {
-    static readonly string[] Units = ["B", "kB", "MB", "GB", "TB", "PB"];
+    static readonly string[] Units = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
 
     public static string Of(long bytes)
     {
-        var (size, unit) = ((double)bytes, 0);
-        while (Math.Abs(size) >= 1000 && unit < Units.Length - 1)
-            (size, unit) = (size / 1000, unit + 1);
-        var form = unit > 0 && Math.Abs(size) < 9.95 ? "0.0" : "0";
-        return size.ToString(form, CultureInfo.InvariantCulture) + " " + Units[unit];
+        if (bytes < 10)
+            return $"{bytes} B";
+        var unit = (int)Math.Floor(Math.Log(bytes, 1000));
+        var value = Math.Floor(bytes / Math.Pow(1000, unit) * 10 + 0.5) / 10;
+        return value.ToString(value < 10 ? "0.0" : "0", CultureInfo.InvariantCulture) + " " + Units[unit];
     }
 }

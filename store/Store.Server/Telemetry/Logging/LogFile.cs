@@ -7,9 +7,8 @@ using Store.Storage;
 namespace Store.Server;
 
 /// <summary>
-/// A log file that is put aside when it is full, under etcd's names: "etcd.log" becomes
-/// "etcd-2026-01-31T12-00-00.000.log", in gzip if so told. Old ones are removed by age and number. A disk that is full
-/// costs lines, never the member.
+/// A log file that is rotated by size, with etcd's names: "etcd.log" becomes "etcd-2026-01-31T12-00-00.000.log",
+/// optionally compressed. Old files are deleted by age and count.
 /// </summary>
 sealed class LogFile : LogOutput
 {
@@ -27,7 +26,7 @@ sealed class LogFile : LogOutput
     /// After a jump of the wall clock, names show neither their order nor their age.</summary>
     readonly ConcurrentDictionary<DateTime, long> rotated = [];
     FileStream file;
-    Task tidying = Task.CompletedTask;
+    Task pruning = Task.CompletedTask;
 
     LogFile(string path, LogRotation? rotation, TimeProvider time, UnixFileMode mode)
     {
@@ -54,12 +53,12 @@ sealed class LogFile : LogOutput
             var full = Path.GetFullPath(
                 path.StartsWith("file://", StringComparison.Ordinal) ? new Uri(path).LocalPath : path
             );
-            var folder = Path.GetDirectoryName(full)!;
-            if (!Directory.Exists(folder))
+            var directory = Path.GetDirectoryName(full)!;
+            if (!Directory.Exists(directory))
             {
-                Directory.CreateDirectory(folder);
+                Directory.CreateDirectory(directory);
                 if (mode.HasFlag(UnixFileMode.GroupRead))
-                    File.SetUnixFileMode(folder, FileModes.Shared);
+                    File.SetUnixFileMode(directory, FileModes.Shared);
             }
             return new(full, rotation, time, mode);
         }
@@ -69,33 +68,21 @@ sealed class LogFile : LogOutput
         }
     }
 
-    /// <summary>There is nowhere to say what is lost.</summary>
-    public override void Write(ReadOnlySpan<byte> line) => TryWrite(line);
-
-    public override bool TryWrite(ReadOnlySpan<byte> line)
+    public override void Write(ReadOnlySpan<byte> line)
     {
-        try
-        {
-            // .NET knows no O_APPEND. In a file that somebody has emptied (logrotate's copytruncate) zeros would stand
-            // before the line.
-            if (file.CanSeek)
-                file.Seek(0, SeekOrigin.End);
-            if (rotation is not null && file.Position > 0 && file.Position + line.Length > rotation.BytesMax)
-                TryRotate(rotation);
-            file.Write(line);
-            file.Flush();
-            return true;
-        }
-        catch (IOException)
-        {
-            return false;
-        }
+        // .NET has no O_APPEND. After logrotate's copytruncate, zeros would otherwise precede the line.
+        if (file.CanSeek)
+            file.Seek(0, SeekOrigin.End);
+        if (rotation is not null && file.Position > 0 && file.Position + line.Length > rotation.BytesMax)
+            TryRotate(rotation);
+        file.Write(line);
+        file.Flush();
     }
 
     public override void Dispose()
     {
         file.Dispose();
-        tidying.Wait();
+        pruning.Wait();
     }
 
     FileStream OpenFile()
@@ -132,19 +119,19 @@ sealed class LogFile : LogOutput
     void Rotate(LogRotation rule)
     {
         var now = rule.LocalTime ? time.GetLocalNow() : time.GetUtcNow();
-        var aside =
+        var rotatedPath =
             $"{WithoutExtension}-{now.ToString(TimeForm, CultureInfo.InvariantCulture)}{Path.GetExtension(path)}";
-        rotated[TimeOf(aside).GetValueOrDefault()] = time.GetTimestamp();
+        rotated[TimeOf(rotatedPath).GetValueOrDefault()] = time.GetTimestamp();
         // The open file goes along under its new name: where that cannot be, lines go on into the full one. The old
         // name is gone when the new file could not be opened the last time, or when somebody has taken the file away.
         if (File.Exists(path))
-            File.Move(path, aside, overwrite: true);
+            File.Move(path, rotatedPath, overwrite: true);
         var full = file;
         file = OpenFile();
         full.Dispose();
         // Compressing takes time, and whoever logs must not wait for it.
-        tidying = tidying.ContinueWith(
-            _ => Tidy(rule),
+        pruning = pruning.ContinueWith(
+            _ => Prune(rule),
             CancellationToken.None,
             TaskContinuationOptions.None,
             TaskScheduler.Default
@@ -153,7 +140,7 @@ sealed class LogFile : LogOutput
 
     string WithoutExtension => path[..^Path.GetExtension(path).Length];
 
-    void Tidy(LogRotation rule)
+    void Prune(LogRotation rule)
     {
         try
         {
@@ -209,7 +196,7 @@ sealed class LogFile : LogOutput
             : null;
     }
 
-    /// <summary>Others may write to the folder, and a link of theirs could lead to a file that only this process may
+    /// <summary>Others may write to the directory, and a link of theirs could lead to a file that only this process may
     /// read.</summary>
     static void Compress(string name)
     {

@@ -17,7 +17,7 @@ public sealed record LogOptions
     public static bool IsFile(string output) => output is not ("default" or "stderr" or "stdout");
 }
 
-/// <summary>When a log file is put aside for a fresh one, and what becomes of it.</summary>
+/// <summary>When a log file is rotated, and how long the rotated files are kept.</summary>
 public sealed record LogRotation
 {
     public long BytesMax { get; init; } = 100 << 20;

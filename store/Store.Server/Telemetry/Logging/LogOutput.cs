@@ -8,7 +8,7 @@ abstract class LogOutput : IDisposable
     public abstract void Write(ReadOnlySpan<byte> line);
 
     /// <summary>False when the lines are lost.</summary>
-    public virtual bool TryWrite(ReadOnlySpan<byte> lines)
+    public bool TryWrite(ReadOnlySpan<byte> lines)
     {
         try
         {
@@ -35,13 +35,4 @@ abstract class LogOutput : IDisposable
             "default" or "stderr" => StandardStream.Error,
             _ => LogFile.Open(name, rotation, time),
         };
-
-    public static LogOutput To(Stream stream) => new StreamOutput(stream);
-
-    sealed class StreamOutput(Stream stream) : LogOutput
-    {
-        public override void Write(ReadOnlySpan<byte> line) => stream.Write(line);
-
-        public override void Dispose() => stream.Dispose();
-    }
 }

@@ -5,12 +5,14 @@ using OpenTelemetry.Trace;
 
 namespace Store.Server;
 
-/// <summary>Sends <see cref="RpcSpans"/> to a collector (`--enable-distributed-tracing`).</summary>
+/// <summary>Sends spans to a collector (`--enable-distributed-tracing`).</summary>
 static class OtlpTraces
 {
-    /// <summary>Null when nobody wants them: then no span is ever made. What is under way is sent on
-    /// disposal.</summary>
-    public static TracerProvider? Start(TraceOptions? options)
+    /// <summary>The name of the activity source whose spans are exported.</summary>
+    public const string SourceName = "etcd";
+
+    /// <summary>Returns null if tracing is disabled. Disposing the provider flushes pending spans.</summary>
+    public static TracerProvider? Start(TraceOptions? options, string serviceVersion)
     {
         if (options is null)
             return null;
@@ -19,14 +21,14 @@ static class OtlpTraces
             .AddTelemetrySdk()
             .AddService(
                 options.ServiceName,
-                serviceVersion: ServerVersion.Etcd,
+                serviceVersion: serviceVersion,
                 autoGenerateServiceInstanceId: false,
                 serviceInstanceId: options.InstanceId.Length > 0 ? options.InstanceId : null
             );
         return Sdk.CreateTracerProviderBuilder()
             .SetResourceBuilder(resource)
-            .AddSource(RpcSpans.SourceName)
-            // Who calls decides for the spans of its own; the rate is for calls that bring no trace.
+            .AddSource(SourceName)
+            // The caller's sampling decision wins. The rate applies to calls without a parent trace.
             .SetSampler(new ParentBasedSampler(new TraceIdRatioBasedSampler(options.SamplesPerMillion / 1e6)))
             .AddOtlpExporter(exporter =>
             {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Store.Agent;
+using Store.Server;
 using Store.State;
 using Store.Storage;
 
@@ -82,22 +83,11 @@ static class SnapshotReport
             ("HASH", status.Hash.ToString("x", CultureInfo.InvariantCulture)),
             ("REVISION", $"{status.Revision}"),
             ("TOTAL KEYS", $"{status.TotalKeys}"),
-            ("TOTAL SIZE", Humanize(status.TotalSizeBytes)),
+            ("TOTAL SIZE", ByteSize.Of(status.TotalSizeBytes)),
         ];
         if (status.Version.Length > 0)
             row.Add(("STORAGE VERSION", status.Version));
         return row;
-    }
-
-    /// <summary>As etcdutl writes sizes: "57 kB", "1.5 MB".</summary>
-    static string Humanize(long bytes)
-    {
-        string[] units = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
-        if (bytes < 10)
-            return $"{bytes} B";
-        var unit = (int)Math.Floor(Math.Log(bytes, 1000));
-        var value = Math.Floor(bytes / Math.Pow(1000, unit) * 10 + 0.5) / 10;
-        return value.ToString(value < 10 ? "0.0" : "0", CultureInfo.InvariantCulture) + " " + units[unit];
     }
 
     static string Table(IReadOnlyList<(string Header, string Value)> columns)

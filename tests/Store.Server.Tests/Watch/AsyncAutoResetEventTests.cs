@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-public sealed class WakeSignalTests
+public sealed class AsyncAutoResetEventTests
 {
     [Fact]
     public async Task A_set_before_the_wait_is_remembered_once()
