@@ -52,7 +52,7 @@ public sealed partial class StateMachine
     readonly AuthTable auth;
     readonly Quota quota;
     readonly RevisionTimeWriter times;
-    readonly CommandRunner commands;
+    readonly CommandApplier commands;
     readonly HashHistory trail = new();
 
     StateMachine(IKeyValueEngine engine, StateOptions options)

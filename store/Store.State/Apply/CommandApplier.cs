@@ -8,7 +8,7 @@ namespace Store.State;
 
 /// <summary>Runs one entry of the log on the writer's state and words the answer. Everything here must come out the
 /// same on every member.</summary>
-sealed class CommandRunner(
+sealed class CommandApplier(
     MvccStore store,
     LeaseTable leases,
     ClusterTable cluster,
