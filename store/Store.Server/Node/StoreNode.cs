@@ -303,7 +303,7 @@ public sealed class StoreNode : IAsyncDisposable
                 {
                     MemberId = Identity.MemberId.Value,
                     Name = options.Name,
-                    Version = ServerVersion.Cluster,
+                    Version = ServerVersion.Etcd,
                 };
                 attributes.ClientUrls.AddRange(options.AdvertiseClientUrls);
                 // Without a leader the answer takes seconds, and the shutdown must not wait for it.
@@ -331,7 +331,7 @@ public sealed class StoreNode : IAsyncDisposable
     bool IsPublished() =>
         Loop.View.Cluster.Members.TryGetValue(Identity.MemberId, out var self)
         && string.Equals(self.Name, options.Name, StringComparison.Ordinal)
-        && string.Equals(self.Version, ServerVersion.Cluster, StringComparison.Ordinal)
+        && string.Equals(self.Version, ServerVersion.Etcd, StringComparison.Ordinal)
         && self.ClientUrls.SequenceEqual(options.AdvertiseClientUrls, StringComparer.Ordinal);
 
     OutgoingSnapshot CreateSnapshot() => data.Snapshots.Create(Volatile.Read(ref engine), StateMachine.PointOf);

@@ -100,13 +100,10 @@ sealed class CommandApplier(
             Operation.Compaction => Compact(command.Compaction, out response),
             Operation.LeaseGrant => Grant(command.LeaseGrant, out response),
             Operation.LeaseRevoke => Revoke(command.LeaseRevoke, out response),
-            Operation.LeaseCheckpoint => Checkpoint(command, out response),
+            Operation.LeaseCheckpoint => Checkpoint(command.LeaseCheckpoint, out response),
             Operation.Alarm => Alarm(command.Alarm, out response),
-            Operation.MemberAttributes => SetAttributes(command.MemberAttributes),
-            Operation.ClusterVersion => SetVersion(command.ClusterVersion),
-            Operation.Divergence => Judge(command.Divergence),
-            Operation.DiskSpace => SetDisk(command.DiskSpace),
             Operation.Downgrade => Downgrade(command.Downgrade),
+            _ when TryRunInternal(command) => StoreError.None,
             _ when auth.TryRun(command, index, store.Revision, out error, out response) => error,
             // Skipping what a newer version wrote would part this member's state from the others' for good.
             _ => throw new InvariantException("the log holds a command of a newer version: start that version here"),
@@ -178,14 +175,11 @@ sealed class CommandApplier(
         return StoreError.None;
     }
 
-    StoreError Checkpoint(Command command, out IMessage? response)
+    StoreError Checkpoint(LeaseCheckpointRequest request, out IMessage? response)
     {
-        foreach (var checkpoint in command.LeaseCheckpoint.Checkpoints)
+        foreach (var checkpoint in request.Checkpoints)
             leases.Checkpoint(new(checkpoint.ID), checkpoint.RemainingTTL);
-        if (command.TimeMs != 0)
-            times.Add(new(store.Revision), ClockReading.Of(command));
-        if (command.Incarnation != 0)
-            cluster.SetIncarnation(command.Incarnation);
+
         response = new LeaseCheckpointResponse { Header = Header() };
         return StoreError.None;
     }
@@ -220,24 +214,34 @@ sealed class CommandApplier(
         return StoreError.None;
     }
 
-    StoreError SetAttributes(MemberAttributes attributes)
+    /// <summary>Runs the commands that only members propose. They cannot fail and have no response.</summary>
+    bool TryRunInternal(Command command)
     {
-        cluster.SetAttributes(attributes);
-        return StoreError.None;
-    }
-
-    StoreError SetDisk(DiskSpace report)
-    {
-        cluster.SetDisk(new(report.MemberId), report.Level);
-        if (!cluster.HasAlarm(AlarmType.Nospace))
-            quota.RefusedCost = 0;
-        return StoreError.None;
-    }
-
-    StoreError SetVersion(ClusterVersion version)
-    {
-        cluster.SetVersion(version.Version);
-        return StoreError.None;
+        switch (command.OperationCase)
+        {
+            case Operation.MemberAttributes:
+                cluster.SetAttributes(command.MemberAttributes);
+                return true;
+            case Operation.ClusterVersion:
+                cluster.SetVersion(command.ClusterVersion.Version);
+                return true;
+            case Operation.Incarnation:
+                cluster.SetIncarnation(command.Incarnation);
+                return true;
+            case Operation.RevisionTime:
+                times.Add(new(store.Revision), ClockReading.Of(command.RevisionTime));
+                return true;
+            case Operation.Divergence:
+                cluster.SetCondition(command.Divergence);
+                return true;
+            case Operation.DiskSpace:
+                cluster.SetDisk(new(command.DiskSpace.MemberId), command.DiskSpace.Level);
+                if (!cluster.HasAlarm(AlarmType.Nospace))
+                    quota.RefusedCost = 0;
+                return true;
+            default:
+                return false;
+        }
     }
 
     /// <summary>Checked here, too: two may have asked at once.</summary>
@@ -250,17 +254,6 @@ sealed class CommandApplier(
         if (error == StoreError.None)
             cluster.SetDowngradeTarget(target.Version);
         return error;
-    }
-
-    StoreError Judge(Divergence verdict)
-    {
-        if (verdict.Healed)
-            cluster.Converge(new(verdict.MemberId));
-        else if (verdict.Corrupt)
-            cluster.MarkCorrupt(new(verdict.MemberId));
-        else
-            cluster.Diverge(new(verdict.MemberId));
-        return StoreError.None;
     }
 
     /// <summary>etcd's membership answers carry no revision in their header.</summary>

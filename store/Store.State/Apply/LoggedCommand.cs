@@ -61,9 +61,6 @@ public static class LoggedCommand
             Username = command.Username,
             AuthRevision = command.AuthRevision,
             QuotaBytes = command.QuotaBytes,
-            TimeMs = command.TimeMs,
-            Clock = command.Clock,
-            Incarnation = command.Incarnation,
         };
         return command.CalculateSize() != known.CalculateSize();
     }
@@ -72,7 +69,6 @@ public static class LoggedCommand
     static bool NamesOperation(ReadOnlySpan<byte> command)
     {
         const ulong Number = 0,
-            Fixed64 = 1,
             Message = 2;
         while (Varint.TryRead(ref command, out var tag))
         {
@@ -80,9 +76,6 @@ public static class LoggedCommand
             switch (tag & 7)
             {
                 case Number when Varint.TryRead(ref command, out _):
-                    break;
-                case Fixed64:
-                    length = sizeof(ulong);
                     break;
                 case Message when IsOperation(tag >> 3):
                     return true;
@@ -103,5 +96,5 @@ public static class LoggedCommand
             is >= Command.PutFieldNumber
                 and <= Command.ClusterVersionFieldNumber
                 or >= Command.DivergenceFieldNumber
-                and <= Command.DiskSpaceFieldNumber;
+                and <= Command.RevisionTimeFieldNumber;
 }

@@ -37,8 +37,11 @@ public static class ProposalCheck
         return command.OperationCase switch
         {
             Operation.None => "it has no operation that this version knows",
-            Operation.LeaseCheckpoint or Operation.ClusterVersion or Operation.Divergence =>
-                $"{command.OperationCase} is for the leader alone",
+            Operation.LeaseCheckpoint
+            or Operation.ClusterVersion
+            or Operation.Divergence
+            or Operation.RevisionTime
+            or Operation.Incarnation => $"{command.OperationCase} is for the leader alone",
             _ when !IsApplicable(command) => $"its {command.OperationCase} cannot be applied",
             _ => Words(Check(command, Math.Max(operationsMax, OperationsLeast))),
         };

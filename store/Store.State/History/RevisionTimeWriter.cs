@@ -1,8 +1,8 @@
 namespace Store.State;
 
 /// <summary>
-/// Writes the pairs that <see cref="RevisionTimeReader"/> reads. They are no part of the running hash: a member of a
-/// version that does not know them applies the same log, lacks them, and has not diverged.
+/// Writes the pairs that <see cref="RevisionTimeReader"/> reads. They are not part of the running hash, because the way
+/// in which a member deletes them depends on when it last started.
 /// </summary>
 sealed class RevisionTimeWriter(AppliedBatch batch, IKeyValueEngine engine)
 {

@@ -14,8 +14,7 @@ sealed class ClusterTable(AppliedBatch batch)
 {
     const byte Format = 1;
 
-    /// <summary>Values of the alarms raised by <see cref="Diverge"/> and <see cref="MarkCorrupt"/>. Other alarms have
-    /// an empty value.</summary>
+    /// <summary>Values of the alarms raised by <see cref="SetCondition"/>. Other alarms have an empty value.</summary>
     const byte DivergedMark = 1,
         CorruptedMark = 2;
 
@@ -160,14 +159,10 @@ sealed class ClusterTable(AppliedBatch batch)
         View = View with { Version = version };
     }
 
-    /// <summary>The last one counts. There is a second one only after an update, when members that did not keep the
-    /// first come to lead, and where the cluster is a copy of another (<see cref="CopiedClusters"/>). It is no part of
-    /// the running hash: a member of a version that does not know it has not diverged.</summary>
+    /// <summary>The last one counts: a copy of a cluster gets a new one (<see cref="CopiedClusters"/>).</summary>
     public void SetIncarnation(ulong incarnation)
     {
-        var row = new byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64BigEndian(row, incarnation);
-        batch.Writes.Put(Table.Meta, MetaKeys.Incarnation, row);
+        batch.Put(Table.Meta, MetaKeys.Incarnation, Incarnations.Encode(incarnation));
         View = View with { Incarnation = incarnation };
     }
 
@@ -189,7 +184,7 @@ sealed class ClusterTable(AppliedBatch batch)
     /// quorum of the voters would then be marked. Perhaps nobody else has every write, and all would wait for ever for
     /// a state to be rebuilt from.
     /// </summary>
-    public void Diverge(NodeId member)
+    void Diverge(NodeId member)
     {
         var marked = Config.Voters.Count(voter => voter == member || View.Diverged.Contains(voter));
         if (marked >= Quorum.Size(Config.Voters.Count) || !View.Members.ContainsKey(member))
@@ -200,18 +195,20 @@ sealed class ClusterTable(AppliedBatch batch)
             View = View with { Diverged = View.Diverged.Add(member) };
     }
 
-    /// <summary>Raises CORRUPT for a member that has reported corrupt files. All members may have it at once.</summary>
-    public void MarkCorrupt(NodeId member)
+    /// <summary>Raises or clears the CORRUPT alarm of one member. An alarm that was raised manually stays. All members
+    /// may report corrupt files at once.</summary>
+    public void SetCondition(Divergence verdict)
     {
-        if (View.Members.ContainsKey(member) && Raise(member, AlarmType.Corrupt, [CorruptedMark]))
+        var member = new NodeId(verdict.MemberId);
+        if (verdict.Healed)
+        {
+            if (View.NeedsRebuild(member))
+                Clear(member, AlarmType.Corrupt);
+        }
+        else if (!verdict.Corrupt)
+            Diverge(member);
+        else if (View.Members.ContainsKey(member) && Raise(member, AlarmType.Corrupt, [CorruptedMark]))
             View = View with { Corrupted = View.Corrupted.Add(member) };
-    }
-
-    /// <summary>The member is healthy again. An alarm that was raised manually stays.</summary>
-    public void Converge(NodeId member)
-    {
-        if (View.NeedsRebuild(member))
-            Clear(member, AlarmType.Corrupt);
     }
 
     bool Raise(NodeId member, AlarmType type, ReadOnlySpan<byte> mark)

@@ -18,7 +18,7 @@ static class Incarnations
     public static ImmutableArray<ulong> Decode(byte[]? row) =>
         [.. (row ?? []).Chunk(sizeof(ulong)).Select(one => BinaryPrimitives.ReadUInt64BigEndian(one))];
 
-    static byte[] Encode(ulong incarnation)
+    public static byte[] Encode(ulong incarnation)
     {
         var bytes = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64BigEndian(bytes, incarnation);

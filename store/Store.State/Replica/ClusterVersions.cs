@@ -25,16 +25,6 @@ public static class ClusterVersions
         return $"{next.Major}.{next.Minor}.0";
     }
 
-    /// <summary>
-    /// Whether all members know the command. A minor version, to which a cluster agrees, stands for a format on disk;
-    /// the patch number that members tell beside it says which commands they know. A member that goes back to an
-    /// earlier patch may still find the command in its log: then it says so, and must be started as it was.
-    /// </summary>
-    public static bool KnowRestores(ClusterView cluster) =>
-        cluster.Members.Values.All(member =>
-            Version.TryParse(member.Version, out var version) && version >= new Version(3, 7, 1)
-        );
-
     public static (int Major, int Minor)? Parse(string version)
     {
         var parts = version.Split('.');

@@ -16,10 +16,9 @@ public readonly record struct ClockReading(long WallMs, long MonotonicMs = 0, ul
     internal Command ToCommand() =>
         new()
         {
-            LeaseCheckpoint = new(),
-            TimeMs = WallMs,
-            Clock = new()
+            RevisionTime = new()
             {
+                WallMs = WallMs,
                 BootId = BootId,
                 MonotonicMs = MonotonicMs,
                 EstimateEpoch = Estimate?.Epoch ?? 0,
@@ -27,13 +26,11 @@ public readonly record struct ClockReading(long WallMs, long MonotonicMs = 0, ul
             },
         };
 
-    internal static ClockReading Of(Command command) =>
-        command.Clock is not { } clock
-            ? new(command.TimeMs)
-            : new(command.TimeMs, clock.MonotonicMs, clock.BootId)
-            {
-                Estimate = clock.EstimateEpoch == 0 ? null : new(clock.EstimateEpoch, clock.EstimateOriginMs),
-            };
+    internal static ClockReading Of(RevisionTime clock) =>
+        new(clock.WallMs, clock.MonotonicMs, clock.BootId)
+        {
+            Estimate = clock.EstimateEpoch == 0 ? null : new(clock.EstimateEpoch, clock.EstimateOriginMs),
+        };
 }
 
 /// <summary>Relates a member's monotonic clock to the revision times of one epoch.</summary>

@@ -228,7 +228,6 @@ public sealed partial class DataDirectory : IDisposable
     )
     {
         RequireSame(identity);
-        FileModes.Withdraw(WalFolder);
         var (log, content) = WriteAheadLog.Open(
             WalFolder,
             walOptions with

@@ -15,25 +15,4 @@ public static class FileModes
 
     /// <summary>Called before anything is written.</summary>
     public static void KeepFromOthers() => Shared = Everything & ~(UnixFileMode)LibC.Mask(LibC.EverybodyElse);
-
-    /// <summary>Files that an earlier version has written in a folder that others may enter, such as --wal-dir. What
-    /// belongs to somebody else is left as it is.</summary>
-    internal static void Withdraw(string folder)
-    {
-        if (!Directory.Exists(folder))
-            return;
-        foreach (var file in Directory.EnumerateFiles(folder).Where(file => !WalFiles.IsOfEtcd(file)))
-        {
-            try
-            {
-                var mode = File.GetUnixFileMode(file);
-                if ((mode & ~Disk.OwnerOnly) != UnixFileMode.None)
-                    File.SetUnixFileMode(file, mode & Disk.OwnerOnly);
-            }
-            catch (Exception e) when (e is UnauthorizedAccessException or IOException)
-            {
-                // Not ours to change, or gone.
-            }
-        }
-    }
 }

@@ -19,12 +19,8 @@ static class SampleState
         },
         Put("a", lease: 0),
         Put("b", lease: 2),
-        new()
-        {
-            LeaseCheckpoint = new(),
-            TimeMs = 1_700_000_000_000,
-            Incarnation = 7,
-        },
+        new() { RevisionTime = new() { WallMs = 1_700_000_000_000 } },
+        new() { Incarnation = 7 },
         Put("a", lease: 0),
         new() { DeleteRange = new() { Key = ByteString.CopyFromUtf8("a") } },
         new() { Compaction = new() { Revision = 2 } },

@@ -124,7 +124,7 @@ public sealed class RevisionTimeReaderTests
         return machine;
     }
 
-    static void Tell(Machine machine, long timeMs) => machine.Run(new() { LeaseCheckpoint = new(), TimeMs = timeMs });
+    static void Tell(Machine machine, long timeMs) => machine.Run(new() { RevisionTime = new() { WallMs = timeMs } });
 
     static long? At(Machine machine, long timeMs) =>
         Assert.Single(machine.View.Times.At(timeMs, isAge: false, machine.View.Revision, new(99_000))).Last

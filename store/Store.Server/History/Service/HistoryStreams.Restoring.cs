@@ -154,8 +154,6 @@ public sealed partial class HistoryStreams
         ServerCallContext context
     )
     {
-        if (!ClusterVersions.KnowRestores(read.View.Cluster))
-            throw Refused("some member is of an earlier version, which cannot restore: update all members first");
         if (plan.WritesObjects && !isRaw)
             throw GoesPastKubernetes;
         if (plan.IsOutdated)

@@ -10,11 +10,9 @@ public static class ServerVersion
 {
 #if NEXT_FORMAT
     public const string Etcd = "3.8.0";
-    public const string Cluster = "3.8.0";
     const string Storage = "3.8.0";
 #else
     public const string Etcd = "3.7.1";
-    public const string Cluster = "3.7.1";
     const string Storage = "3.7.0";
 #endif
 

@@ -40,8 +40,8 @@ static class EntryFormatter
             Operation.Compaction => $"{name} up to revision {command.Compaction.Revision}",
             Operation.Restore => $"{name} {Range(command.Restore.Key, command.Restore.RangeEnd)} "
                 + $"to revision {command.Restore.ToRevision}",
-            Operation.LeaseCheckpoint when command.Incarnation != 0 => "the cluster's incarnation",
-            Operation.LeaseCheckpoint when command.TimeMs != 0 => "time of the newest revision",
+            Operation.Incarnation => "the cluster's incarnation",
+            Operation.RevisionTime => "time of the newest revision",
             Operation.LeaseGrant => $"{name} {command.LeaseGrant.ID:x} for {command.LeaseGrant.TTL} s",
             Operation.LeaseRevoke => $"{name} {command.LeaseRevoke.ID:x}",
             Operation.MemberAttributes => $"{name} {command.MemberAttributes.Name}",
