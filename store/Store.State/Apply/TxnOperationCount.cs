@@ -25,10 +25,6 @@ public ref struct TxnOperationCount
         return most - parts.left;
     }
 
-    /// <summary>Each part takes at least two bytes, so short messages are not scanned.</summary>
-    public static bool Exceed(in ReadOnlySequence<byte> message, long most) =>
-        message.Length > 2 * most && Count(message, most) > most;
-
     /// <summary>False when there is nothing more to count: they are too many, or what comes is no message, as who
     /// parses it will find, too.</summary>
     bool CountTxn(long end, int nesting)

@@ -22,8 +22,6 @@ sealed class WaitingReads(ulong firstContext, long timeoutTicks, long retryTicks
     /// <summary>True when <see cref="NextContext"/> would start a round.</summary>
     public bool WantsRound => !RoundUnderWay && waiting.Count > 0;
 
-    public bool IsEmpty => waiting.Count == 0 && asked.Count == 0 && confirmed.Count == 0;
-
     public void Add(ulong readId, long now) => waiting.Add(new(readId, now, LogIndex.Zero));
 
     /// <summary>The context of a new round over everybody who waits.</summary>

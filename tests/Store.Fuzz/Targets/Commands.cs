@@ -58,7 +58,7 @@ sealed class Commands : Parser
     static void CompareDecoders(byte[] message)
     {
         _ = LoggedCommand.IsOfLaterVersion(message);
-        _ = TxnOperationCount.Exceed(new ReadOnlySequence<byte>(message), most: 8);
+        _ = TxnOperationCount.Count(new ReadOnlySequence<byte>(message), most: 8);
         if (!PutFields.TryRead(message, out var put))
             return;
         var parsed = PutRequest.Parser.ParseFrom(message);

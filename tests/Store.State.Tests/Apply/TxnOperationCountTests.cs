@@ -8,7 +8,7 @@ public sealed class TxnOperationCountTests
 {
     const int Most = 100;
 
-    static bool Exceed(byte[] message) => TxnOperationCount.Exceed(new(message), Most);
+    static bool Exceed(byte[] message) => TxnOperationCount.Count(new(message), Most) > Most;
 
     static byte[] Repeated(int count, params byte[] part) =>
         [.. Enumerable.Repeat(part, count).SelectMany(bytes => bytes)];
