@@ -4,7 +4,7 @@ using Store.State;
 namespace Store.Simulation;
 
 /// <summary>
-/// One snapshot transfer, with the rules of the server's SnapshotOutbox, SnapshotInbox and SnapshotChannel. It takes
+/// One snapshot transfer, with the rules of the server's SnapshotOutbox, SnapshotInbox and FrameChannel. It takes
 /// several rounds, and makes progress only while both members run and the connection works. Each end gives up on its
 /// own: when the term changes, the peer falls silent, or the connection closes.
 /// </summary>

@@ -270,8 +270,7 @@ public sealed class StoreNode : IAsyncDisposable
             logger
         );
 
-    /// <summary>Work in the background that nobody expects to fail must not end in silence. The shutdown waits for it,
-    /// and must not be broken off by it.</summary>
+    /// <summary>Stops the member if background work fails. Its cancellation at shutdown is not a failure.</summary>
     async Task FailWithAsync(Task work)
     {
         try
@@ -295,36 +294,29 @@ public sealed class StoreNode : IAsyncDisposable
     /// <summary>Tells the cluster this member's name, addresses and version, until the log has them.</summary>
     async Task PublishAttributesAsync()
     {
-        try
+        while (!IsPublished())
         {
-            while (!IsPublished())
+            var attributes = new MemberAttributes
             {
-                var attributes = new MemberAttributes
-                {
-                    MemberId = Identity.MemberId.Value,
-                    Name = options.Name,
-                    Version = ServerVersion.Etcd,
-                };
-                attributes.ClientUrls.AddRange(options.AdvertiseClientUrls);
-                // Without a leader the answer takes seconds, and the shutdown must not wait for it.
-                var reply = await Loop.ProposeAsync(new() { MemberAttributes = attributes }).WaitAsync(stopping.Token);
-                if (reply.Error == StoreError.Stopped)
-                    return;
-                if (reply.Error == StoreError.None && IsPublished())
-                    NodeLog.AttributesPublished(
-                        logger,
-                        Identity.MemberId.ToString(),
-                        $"{{Name:{options.Name} ClientURLs:[{string.Join(' ', options.AdvertiseClientUrls)}]}}",
-                        Identity.ClusterId.ToString("x"),
-                        GoDuration.Format(options.RequestTimeout)
-                    );
-                else
-                    await Task.Delay(PublishPause, time, stopping.Token);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // Stopping.
+                MemberId = Identity.MemberId.Value,
+                Name = options.Name,
+                Version = ServerVersion.Etcd,
+            };
+            attributes.ClientUrls.AddRange(options.AdvertiseClientUrls);
+            // Without a leader the answer takes seconds, and the shutdown must not wait for it.
+            var reply = await Loop.ProposeAsync(new() { MemberAttributes = attributes }).WaitAsync(stopping.Token);
+            if (reply.Error == StoreError.Stopped)
+                return;
+            if (reply.Error == StoreError.None && IsPublished())
+                NodeLog.AttributesPublished(
+                    logger,
+                    Identity.MemberId.ToString(),
+                    $"{{Name:{options.Name} ClientURLs:[{string.Join(' ', options.AdvertiseClientUrls)}]}}",
+                    Identity.ClusterId.ToString("x"),
+                    GoDuration.Format(options.RequestTimeout)
+                );
+            else
+                await Task.Delay(PublishPause, time, stopping.Token);
         }
     }
 

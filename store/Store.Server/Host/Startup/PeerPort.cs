@@ -134,8 +134,8 @@ sealed class PeerPort : IAsyncDisposable
             case PeerHandshake.Path:
                 return node.ServePeerAsync(http);
             case "/members":
-                var (header, value, body) = ClusterJoin.Answer(node.Identity.ClusterId, loop.View.Cluster);
-                http.Response.Headers[header] = value;
+                http.Response.Headers[PeerHeaders.Cluster] = PeerHeaders.Hex(node.Identity.ClusterId);
+                var body = MemberListJson.Format(loop.View.Cluster);
                 return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Json, body);
             case "/version":
                 return VersionEndpoint.ServeAsync(http, loop);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
 using Store.Protocol;
@@ -11,7 +10,6 @@ namespace Store.Server;
 /// in etcd).</summary>
 static class ClusterJoin
 {
-    const string ClusterIdHeader = "X-Etcd-Cluster-ID";
     static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -175,27 +173,11 @@ static class ClusterJoin
         using var http = new HttpClient(tls.HttpHandler(peer)) { Timeout = AskTimeout };
         using var response = await http.GetAsync(new Uri(UnixSockets.HttpUrlOf(peer), "/members"), cancellationToken);
         response.EnsureSuccessStatusCode();
-        if (!response.Headers.TryGetValues(ClusterIdHeader, out var ids))
+        if (!response.Headers.TryGetValues(PeerHeaders.Cluster, out var ids))
             throw new FormatException("the answer names no cluster");
         var clusterId = ulong.Parse(ids.First(), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
-        using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync(cancellationToken));
-        return (clusterId, [.. json.RootElement.EnumerateArray().Select(Read)]);
+        return (clusterId, MemberListJson.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken)));
     }
-
-    static ClusterMember Read(JsonElement member) =>
-        new(
-            new(member.GetProperty("id").GetUInt64()),
-            member.TryGetProperty("name", out var name) ? name.GetString() ?? "" : "",
-            Strings(member, "peerURLs"),
-            Strings(member, "clientURLs"),
-            member.TryGetProperty("isLearner", out var learner) && learner.GetBoolean(),
-            ""
-        );
-
-    static ImmutableArray<string> Strings(JsonElement member, string name) =>
-        member.TryGetProperty(name, out var values) && values.ValueKind == JsonValueKind.Array
-            ? [.. values.EnumerateArray().Select(value => value.GetString()!)]
-            : [];
 
     static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) FindSelf(
         (ulong ClusterId, IReadOnlyList<ClusterMember> Members) cluster,
@@ -210,39 +192,5 @@ static class ClusterJoin
             );
         RequireNew(options, self);
         return (cluster.ClusterId, self.Id, cluster.Members);
-    }
-
-    /// <summary>The answer to such a question.</summary>
-    public static (string Header, string Value, byte[] Body) Answer(ulong clusterId, ClusterView cluster)
-    {
-        using var body = new MemoryStream();
-        using (var json = new Utf8JsonWriter(body))
-        {
-            json.WriteStartArray();
-            foreach (var member in cluster.Members.Values)
-                Write(json, member);
-            json.WriteEndArray();
-        }
-        return (ClusterIdHeader, clusterId.ToString("x"), body.ToArray());
-    }
-
-    static void Write(Utf8JsonWriter json, ClusterMember member)
-    {
-        json.WriteStartObject();
-        json.WriteNumber("id", member.Id.Value);
-        WriteStrings(json, "peerURLs", member.PeerUrls);
-        if (member.IsLearner)
-            json.WriteBoolean("isLearner", true);
-        json.WriteString("name", member.Name);
-        WriteStrings(json, "clientURLs", member.ClientUrls);
-        json.WriteEndObject();
-    }
-
-    static void WriteStrings(Utf8JsonWriter json, string name, ImmutableArray<string> values)
-    {
-        json.WriteStartArray(name);
-        foreach (var value in values)
-            json.WriteStringValue(value);
-        json.WriteEndArray();
     }
 }

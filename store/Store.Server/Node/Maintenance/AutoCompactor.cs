@@ -27,28 +27,29 @@ sealed class AutoCompactor(
     /// <summary>Until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        if (options.AutoCompactionMode != AutoCompactionMode.Off)
+        if (options.AutoCompactionMode == AutoCompactionMode.Off)
+            return;
+        try
+        {
             await Task.WhenAll(KeepRetentionAsync(cancellationToken), RelieveMemoryAsync(cancellationToken));
+        }
+        catch (OperationCanceledException) { }
     }
 
     async Task RelieveMemoryAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(PressureInterval, time);
         var hasWarned = false;
-        try
+        while (await timer.WaitForNextTickAsync(cancellationToken))
         {
-            while (await timer.WaitForNextTickAsync(cancellationToken))
-            {
-                if (!loop.IsLeader || StatePressure.CompactionTarget(loop.View, options.Memory.State) is not { } target)
-                    continue;
-                if (!hasWarned)
-                    MaintenanceLog.CompactingEarly(logger, options.Memory.State);
-                hasWarned = true;
-                if (!await CompactAsync(target))
-                    await Task.Delay(RetryDelay, time, cancellationToken);
-            }
+            if (!loop.IsLeader || StatePressure.CompactionTarget(loop.View, options.Memory.State) is not { } target)
+                continue;
+            if (!hasWarned)
+                MaintenanceLog.CompactingEarly(logger, options.Memory.State);
+            hasWarned = true;
+            if (!await CompactAsync(target))
+                await Task.Delay(RetryDelay, time, cancellationToken);
         }
-        catch (OperationCanceledException) { }
     }
 
     async Task KeepRetentionAsync(CancellationToken cancellationToken)
@@ -58,24 +59,20 @@ sealed class AutoCompactor(
         samples.Add(loop.View.Revision);
         using var timer = new PeriodicTimer(interval, time);
         var done = Revision.None;
-        try
+        while (await timer.WaitForNextTickAsync(cancellationToken))
         {
-            while (await timer.WaitForNextTickAsync(cancellationToken))
-            {
-                var current = loop.View.Revision;
-                var target =
-                    options.AutoCompactionMode == AutoCompactionMode.Revision
-                        ? new Revision(current.Value - options.AutoCompactionRevisions)
-                        : samples.Add(current);
-                if (target <= done || target.Value <= 0 || loop.Status.Role != RaftRole.Leader)
-                    continue;
-                if (!await CompactAsync(target))
-                    continue;
-                done = target;
-                samples.Compacted();
-            }
+            var current = loop.View.Revision;
+            var target =
+                options.AutoCompactionMode == AutoCompactionMode.Revision
+                    ? new Revision(current.Value - options.AutoCompactionRevisions)
+                    : samples.Add(current);
+            if (target <= done || target.Value <= 0 || loop.Status.Role != RaftRole.Leader)
+                continue;
+            if (!await CompactAsync(target))
+                continue;
+            done = target;
+            samples.Compacted();
         }
-        catch (OperationCanceledException) { }
     }
 
     async Task<bool> CompactAsync(Revision target)

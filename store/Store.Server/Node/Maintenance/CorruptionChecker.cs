@@ -16,18 +16,11 @@ sealed class CorruptionChecker(IntegrityOptions options, ReplicaLoop loop, TimeP
     {
         if (interval <= TimeSpan.Zero)
             return;
-        try
+        using var timer = new PeriodicTimer(interval, time);
+        while (await timer.WaitForNextTickAsync(stopping))
         {
-            using var timer = new PeriodicTimer(interval, time);
-            while (await timer.WaitForNextTickAsync(stopping))
-            {
-                if (loop.IsLeader && isDue())
-                    await loop.CompareContentAsync(stopping);
-            }
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // Told to end.
+            if (loop.IsLeader && isDue())
+                await loop.CompareContentAsync(stopping);
         }
     }
 

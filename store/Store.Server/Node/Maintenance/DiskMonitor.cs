@@ -38,20 +38,16 @@ sealed class DiskMonitor(
     {
         // A shortage that began before a restart ends only at the upper threshold, too.
         isLow = loop.View.Cluster.Disks.ContainsKey(loop.Status.Id);
-        try
+        for (; ; await Task.Delay(Interval, time, stopping))
         {
-            for (; ; await Task.Delay(Interval, time, stopping))
-            {
-                Measure();
-                if (isLow)
-                    await ReclaimAsync(stopping);
-                else
-                    compactedBefore = loop.View.Compacted;
-                if (loop.HasLeader && NextReport() is { } report)
-                    await loop.ProposeAsync(new() { DiskSpace = report }).WaitAsync(stopping);
-            }
+            Measure();
+            if (isLow)
+                await ReclaimAsync(stopping);
+            else
+                compactedBefore = loop.View.Compacted;
+            if (loop.HasLeader && NextReport() is { } report)
+                await loop.ProposeAsync(new() { DiskSpace = report }).WaitAsync(stopping);
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested) { }
     }
 
     DiskSpace? NextReport() =>

@@ -25,17 +25,8 @@ sealed class RebuildMaintenance(DataDirectory data, ReplicaLoop loop, TimeProvid
     }
 
     /// <param name="known">The members according to the flags or another member; may be empty.</param>
-    public async Task RunAsync(IReadOnlyList<ClusterMember> known, CancellationToken stopping)
-    {
-        try
-        {
-            await Task.WhenAll(SavePeersAsync(known, stopping), DeleteQuarantineAsync(stopping));
-        }
-        catch (OperationCanceledException)
-        {
-            // The member is stopping.
-        }
-    }
+    public Task RunAsync(IReadOnlyList<ClusterMember> known, CancellationToken stopping) =>
+        Task.WhenAll(SavePeersAsync(known, stopping), DeleteQuarantineAsync(stopping));
 
     async Task SavePeersAsync(IReadOnlyList<ClusterMember> known, CancellationToken stopping)
     {

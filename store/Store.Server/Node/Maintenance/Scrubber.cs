@@ -48,18 +48,14 @@ sealed class Scrubber(
 
     void Run()
     {
-        try
+        var reader = new ScrubReader(Throttle);
+        Sleep(options.ScrubInterval < FirstPassDelay ? options.ScrubInterval : FirstPassDelay);
+        while (true)
         {
-            var reader = new ScrubReader(Throttle);
-            Sleep(options.ScrubInterval < FirstPassDelay ? options.ScrubInterval : FirstPassDelay);
-            while (true)
-            {
-                var scrubbed = engine();
-                Pass(reader);
-                AwaitNextPass(scrubbed);
-            }
+            var scrubbed = engine();
+            Pass(reader);
+            AwaitNextPass(scrubbed);
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested) { }
     }
 
     /// <summary>A state from a snapshot was verified as it arrived. It is read back from this disk without waiting for

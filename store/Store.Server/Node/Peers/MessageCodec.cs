@@ -16,39 +16,34 @@ static class MessageCodec
         {
             case Message.AppendEntries m:
                 WriteAppend(frames, m);
-                return;
+                break;
+            case Message.Propose m:
+                WritePropose(frames, m);
+                break;
+            case Message.RecoveryReply m:
+                WriteRecoveryReply(frames, m);
+                break;
             case Message.AppendAccepted m:
-                Begin(frames, FrameType.AppendAccepted, m);
-                frames.WriteLong(m.Match.Value);
+                Begin(frames, FrameType.AppendAccepted, m, m.Match.Value);
                 break;
             case Message.AppendRejected m:
-                Begin(frames, FrameType.AppendRejected, m);
-                frames.WriteLong(m.Rejected.Value);
-                frames.WriteLong(m.HintIndex.Value);
-                frames.WriteLong(m.HintTerm.Value);
+                Begin(frames, FrameType.AppendRejected, m, m.Rejected.Value, m.HintIndex.Value, m.HintTerm.Value);
                 break;
             case Message.Heartbeat m:
-                Begin(frames, FrameType.Heartbeat, m);
-                frames.WriteLong(m.Commit.Value);
-                frames.WriteLong(m.ReadContext);
+                Begin(frames, FrameType.Heartbeat, m, m.Commit.Value, m.ReadContext);
                 break;
             case Message.HeartbeatReply m:
-                Begin(frames, FrameType.HeartbeatReply, m);
-                frames.WriteLong(m.ReadContext);
+                Begin(frames, FrameType.HeartbeatReply, m, m.ReadContext);
                 break;
             case Message.PreVote m:
-                Begin(frames, FrameType.PreVote, m);
-                frames.WriteLong(m.LastIndex.Value);
-                frames.WriteLong(m.LastTerm.Value);
+                Begin(frames, FrameType.PreVote, m, m.LastIndex.Value, m.LastTerm.Value);
                 break;
             case Message.PreVoteReply m:
                 Begin(frames, FrameType.PreVoteReply, m);
                 frames.WriteBool(m.Granted);
                 break;
             case Message.RequestVote m:
-                Begin(frames, FrameType.RequestVote, m);
-                frames.WriteLong(m.LastIndex.Value);
-                frames.WriteLong(m.LastTerm.Value);
+                Begin(frames, FrameType.RequestVote, m, m.LastIndex.Value, m.LastTerm.Value);
                 frames.WriteBool(m.Transfer);
                 break;
             case Message.VoteReply m:
@@ -56,50 +51,34 @@ static class MessageCodec
                 frames.WriteBool(m.Granted);
                 break;
             case Message.RecoveryRequest m:
-                Begin(frames, FrameType.RecoveryRequest, m);
-                frames.WriteLong(m.Nonce);
-                break;
-            case Message.RecoveryReply m:
-                WriteRecoveryReply(frames, m);
+                Begin(frames, FrameType.RecoveryRequest, m, m.Nonce);
                 break;
             case Message.TimeoutNow m:
                 Begin(frames, FrameType.TimeoutNow, m);
                 break;
-            case Message.Propose m:
-                WritePropose(frames, m);
-                break;
             case Message.ReadIndexRequest m:
-                Begin(frames, FrameType.ReadIndexRequest, m);
-                frames.WriteLong(m.Context);
+                Begin(frames, FrameType.ReadIndexRequest, m, m.Context);
                 break;
             case Message.ReadIndexReply m:
-                Begin(frames, FrameType.ReadIndexReply, m);
-                frames.WriteLong(m.Context);
-                frames.WriteLong(m.Index.Value);
+                Begin(frames, FrameType.ReadIndexReply, m, m.Context, m.Index.Value);
                 break;
             case Message.TransferLeader m:
-                Begin(frames, FrameType.TransferLeader, m);
-                frames.WriteLong(m.Target.Value);
+                Begin(frames, FrameType.TransferLeader, m, m.Target.Value);
                 break;
             case Message.HashQuestion m:
-                Begin(frames, FrameType.HashQuestion, m);
-                frames.WriteLong(m.Index.Value);
+                Begin(frames, FrameType.HashQuestion, m, m.Index.Value);
                 break;
             case Message.HashAnswer m:
-                Begin(frames, FrameType.HashAnswer, m);
-                frames.WriteLong(m.Index.Value);
-                frames.WriteLong(m.Hash);
+                Begin(frames, FrameType.HashAnswer, m, m.Index.Value, m.Hash);
                 break;
             case Message.StateRequest m:
-                Begin(frames, FrameType.StateRequest, m);
-                frames.WriteLong(m.Applied.Value);
+                Begin(frames, FrameType.StateRequest, m, m.Applied.Value);
                 break;
             case Message.CorruptionReport m:
-                Begin(frames, FrameType.CorruptionReport, m);
-                frames.WriteLong(m.Member.Value);
+                Begin(frames, FrameType.CorruptionReport, m, m.Member.Value);
                 frames.WriteByte((byte)m.Kind);
                 break;
-            // InstallSnapshot is made by the receiving member once the files have arrived; it is never on the wire.
+            // The receiver creates InstallSnapshot once the files have arrived. It is never on the wire.
             default:
                 throw new UnreachableException();
         }
@@ -159,18 +138,24 @@ static class MessageCodec
         };
     }
 
-    static void Begin(FrameBuffer frames, FrameType type, Message message)
+    static void Begin(FrameBuffer frames, FrameType type, Message message, params ReadOnlySpan<ulong> fields)
     {
         frames.BeginFrame(type);
         frames.WriteLong(message.Term.Value);
+        foreach (var field in fields)
+            frames.WriteLong(field);
     }
 
     static void WriteAppend(FrameBuffer frames, Message.AppendEntries message)
     {
-        Begin(frames, FrameType.AppendEntries, message);
-        frames.WriteLong(message.PreviousIndex.Value);
-        frames.WriteLong(message.PreviousTerm.Value);
-        frames.WriteLong(message.Commit.Value);
+        Begin(
+            frames,
+            FrameType.AppendEntries,
+            message,
+            message.PreviousIndex.Value,
+            message.PreviousTerm.Value,
+            message.Commit.Value
+        );
         frames.WriteInt(message.Entries.Count);
         for (var i = 0; i < message.Entries.Count; i++)
         {
@@ -179,7 +164,6 @@ static class MessageCodec
             frames.WriteByte((byte)entry.Kind);
             frames.WriteBytes(entry.Data.Span);
         }
-        frames.EndFrame();
     }
 
     static Message.AppendEntries ReadAppend(ref PayloadReader reader, NodeId from, NodeId to, Term term)
@@ -199,10 +183,7 @@ static class MessageCodec
 
     static void WriteRecoveryReply(FrameBuffer frames, Message.RecoveryReply message)
     {
-        Begin(frames, FrameType.RecoveryReply, message);
-        frames.WriteLong(message.Nonce);
-        frames.WriteLong(message.End.Term.Value);
-        frames.WriteLong(message.End.Index.Value);
+        Begin(frames, FrameType.RecoveryReply, message, message.Nonce, message.End.Term.Value, message.End.Index.Value);
         frames.WriteInt(message.Voters.Count);
         foreach (var voter in message.Voters)
             frames.WriteLong(voter.Value);

@@ -37,14 +37,6 @@ struct PayloadReader(ReadOnlyMemory<byte> payload)
         return bytes;
     }
 
-    /// <summary>A value by its name: numbers of an enumeration may differ between versions that run side by
-    /// side.</summary>
-    public T Name<T>()
-        where T : struct, Enum =>
-        Enum.TryParse<T>(Text(), out var value) && Enum.IsDefined(value)
-            ? value
-            : throw new InvalidDataException($"unknown {typeof(T).Name}");
-
     public string Text() => System.Text.Encoding.UTF8.GetString(Bytes().Span);
 
     ReadOnlySpan<byte> Take(int count)

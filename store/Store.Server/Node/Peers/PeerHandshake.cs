@@ -129,10 +129,10 @@ sealed record HandshakeResponse(HandshakeResult Refusal, ulong ClusterId, NodeId
 static class PeerHeaders
 {
     public const string Key = "Sec-WebSocket-Key",
-        Protocol = "Sec-WebSocket-Protocol";
+        Protocol = "Sec-WebSocket-Protocol",
+        Cluster = "X-Etcd-Cluster-ID";
 
-    const string Cluster = "X-Etcd-Cluster-ID",
-        From = "X-Server-From",
+    const string From = "X-Server-From",
         Incarnation = "X-Peer-Incarnation";
 
     public static (string, string)[] Upgrade =>

@@ -164,10 +164,10 @@ sealed class PeerNetwork : IAsyncDisposable
             link.Flush();
     }
 
-    /// <summary>Asks the member; null when it cannot be reached or does not answer in time.</summary>
-    public Task<PayloadReader?> AskAsync(
+    /// <summary>Returns null if the member cannot be reached or does not respond in time.</summary>
+    public Task<PeerRpcResponse?> CallAsync(
         NodeId id,
-        Action<FrameBuffer> question,
+        PeerRpcRequest request,
         TimeSpan timeout,
         CancellationToken cancellationToken
     )
@@ -176,11 +176,11 @@ sealed class PeerNetwork : IAsyncDisposable
         lock (gate)
         {
             if (stopped)
-                return Task.FromResult<PayloadReader?>(null);
+                return Task.FromResult<PeerRpcResponse?>(null);
             if (!requests.TryGetValue(id, out channel))
                 requests = requests.Add(id, channel = new(this, id));
         }
-        return channel.AskAsync(question, timeout, cancellationToken);
+        return channel.CallAsync(request, timeout, cancellationToken);
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -23,7 +24,12 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
 
     /// <summary>Whether the exception is a normal way for a peer connection to end.</summary>
     public static bool EndsConnection(Exception exception) =>
-        exception is IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException;
+        exception
+            is IOException
+                or SocketException
+                or InvalidDataException
+                or OperationCanceledException
+                or ObjectDisposedException;
 
     /// <summary>Handles a request for <see cref="PeerHandshake.Path"/>. Completes when the connection ends.</summary>
     public async Task ServeAsync(HttpContext http)

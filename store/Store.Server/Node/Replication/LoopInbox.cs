@@ -53,14 +53,14 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
         return read;
     }
 
-    public void Renew(LeaseId id, TaskCompletionSource<LeaseRenewal> answer)
+    public void Renew(PendingRenewal renewal)
     {
         lock (gate)
         {
             if (stopped)
-                answer.SetResult(new(StoreError.Stopped, 0));
+                renewal.Answer.SetResult(new(StoreError.Stopped));
             else
-                filling.Renewals.Add((id, answer));
+                filling.Renewals.Add(renewal);
         }
         Wake();
     }
@@ -141,7 +141,7 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
     {
         public List<(ulong RequestId, ReadOnlyMemory<byte> Command, Proposal Answer)> Proposals { get; } = [];
         public long ProposalBytes { get; set; }
-        public List<(LeaseId Id, TaskCompletionSource<LeaseRenewal> Answer)> Renewals { get; } = [];
+        public List<PendingRenewal> Renewals { get; } = [];
         public List<Message> Messages { get; } = [];
         public List<Action<Replica>> Actions { get; } = [];
         public TaskCompletionSource<StoreError>? Read { get; set; }
@@ -169,3 +169,5 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
         }
     }
 }
+
+readonly record struct PendingRenewal(LeaseId Id, TaskCompletionSource<PeerRpcResponse> Answer);

@@ -1,14 +1,12 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Threading.RateLimiting;
-using Store.Protocol.Replicated;
-using Store.Raft;
-using Store.State;
 
 namespace Store.Server;
 
-/// <summary>Answers what other members ask this one. Each question is worked on by itself: a slow one keeps no other
-/// waiting.</summary>
+/// <summary>
+/// Serves the requests of one peer connection concurrently, so that a slow request does not delay others.
+/// </summary>
 sealed class PeerRpcHandler(ReplicaLoop loop)
 {
     /// <summary>What the questions of one connection and their answers may take. Who reads no answers is not read
@@ -28,7 +26,7 @@ sealed class PeerRpcHandler(ReplicaLoop loop)
             var place = await memory.AcquireAsync(Math.Min(BytesMax, AnswerBytes + payload.Length), cancellationToken);
             var answer = type switch
             {
-                FrameType.Request => AnswerAsync(new(payload), cancellationToken),
+                FrameType.Request => RespondAsync(payload, cancellationToken),
                 FrameType.Ping => Task.FromResult(Pong()),
                 _ => throw new InvalidDataException($"unexpected frame {type}"),
             };
@@ -59,14 +57,7 @@ sealed class PeerRpcHandler(ReplicaLoop loop)
                 writing.Release();
             }
         }
-        catch (Exception e)
-            when (e
-                    is OperationCanceledException
-                        or IOException
-                        or InvalidDataException
-                        or ObjectDisposedException
-                        or InvalidOperationException
-            )
+        catch (Exception e) when (e is InvalidOperationException || PeerServer.EndsConnection(e))
         {
             // The connection is gone: the asker finds that out by itself.
         }
@@ -85,47 +76,14 @@ sealed class PeerRpcHandler(ReplicaLoop loop)
         return pong;
     }
 
-    async Task<FrameBuffer> AnswerAsync(PayloadReader question, CancellationToken cancellationToken)
+    async Task<FrameBuffer> RespondAsync(ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
     {
-        var answer = new FrameBuffer();
-        answer.BeginFrame(FrameType.Response);
-        answer.WriteLong(question.Long());
-        switch ((PeerRpcMethod)question.Byte())
-        {
-            case PeerRpcMethod.RenewLease:
-                var renewal = await loop.RenewHereAsync(new((long)question.Long()));
-                answer.WriteText(renewal.Error.ToString());
-                answer.WriteLong((ulong)renewal.TtlSeconds);
-                break;
-            case PeerRpcMethod.LeaseTimeToLive:
-                Write(answer, await loop.TimeToLiveHereAsync(new((long)question.Long())));
-                break;
-            case PeerRpcMethod.ChangeMembership:
-                var kind = (ConfigChangeKind)question.Byte();
-                var change = MemberChange.Parser.ParseFrom(question.Bytes().Span);
-                var reply = await loop.ChangeHereAsync(kind, change, cancellationToken);
-                answer.WriteText(reply.Error.ToString());
-                break;
-            case PeerRpcMethod.HashKv:
-                var hash = await loop.HashKvAsync(new((long)question.Long()), cancellationToken);
-                answer.WriteText(hash.Error.ToString());
-                answer.WriteLong(hash.Hash);
-                answer.WriteLong((ulong)hash.Compacted.Value);
-                break;
-            case PeerRpcMethod.CompareContent:
-                answer.WriteBool(await loop.CompareContentAsync(cancellationToken));
-                break;
-            default:
-                throw new InvalidDataException("unknown question");
-        }
-        answer.EndFrame();
-        return answer;
-    }
-
-    static void Write(FrameBuffer answer, LeaseRemaining remaining)
-    {
-        answer.WriteText(remaining.Error.ToString());
-        answer.WriteLong((ulong)remaining.GrantedSeconds);
-        answer.WriteLong((ulong)remaining.RemainingSeconds);
+        var (number, request) = PeerRpcRequest.Decode(payload);
+        var response = await loop.HandleAsync(request, cancellationToken);
+        var frame = new FrameBuffer();
+        frame.BeginFrame(FrameType.Response);
+        response.Write(frame, number);
+        frame.EndFrame();
+        return frame;
     }
 }

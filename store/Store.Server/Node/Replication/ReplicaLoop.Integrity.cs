@@ -47,14 +47,15 @@ public sealed partial class ReplicaLoop
             return false;
         comparison.Tell(now.Id, own.Hash);
         var others = now.Config.Voters.Concat(now.Config.Learners).Where(member => member != now.Id).ToList();
+        var request = new PeerRpcRequest(PeerRpcMethod.HashKv, published.Revision.Value);
         var answers = await Task.WhenAll(
-            others.Select(member => HashKvOfAsync(member, published.Revision, cancellationToken))
+            others.Select(member => CallAsync(member, request, ContentTimeout, cancellationToken))
         );
         for (var i = 0; i < others.Count; i++)
         {
             // Compacted in between: what is gone cannot be compared.
-            if (answers[i] is { Error: StoreError.None } told && told.Compacted == own.Compacted)
-                comparison.Tell(others[i], told.Hash);
+            if (answers[i] is (StoreError.None, var hash, var compacted) && compacted == own.Compacted.Value)
+                comparison.Tell(others[i], (uint)hash);
         }
 
         var verdict = comparison.Judge(now.Config);
@@ -63,36 +64,24 @@ public sealed partial class ReplicaLoop
         return true;
     }
 
-    /// <summary>Has the leader, wherever it is, compare what all members hold.</summary>
-    /// <returns>Whether that was done.</returns>
-    internal Task<bool> CompareContentAtLeaderAsync(CancellationToken cancellationToken)
+    /// <summary>Has the leader compare the content of all members.</summary>
+    /// <returns>False if there is no leader, or it did not complete the comparison.</returns>
+    internal async Task<bool> CompareContentAtLeaderAsync(CancellationToken cancellationToken)
     {
         var current = leadership;
-        return DuringAsync(current, ended => CompareContentAtAsync(current.Leader, ended), cancellationToken);
+        return !current.Leader.IsNone && await DuringAsync(current, CompareAsync, cancellationToken);
+
+        async Task<bool> CompareAsync(CancellationToken ended) =>
+            await CallAsync(current.Leader, new(PeerRpcMethod.CompareContent), ContentTimeout, ended)
+                is { Error: StoreError.None };
     }
 
-    async Task<bool> CompareContentAtAsync(NodeId leader, CancellationToken cancellationToken)
+    async Task<PeerRpcResponse> HashKvHereAsync(Revision revision, CancellationToken cancellationToken)
     {
-        if (leader == Status.Id)
-            return await CompareContentAsync(cancellationToken);
-        if (leader.IsNone)
-            return false;
-        var answer = await network.AskAsync(
-            leader,
-            static question => question.WriteByte((byte)PeerRpcMethod.CompareContent),
-            ContentTimeout,
-            cancellationToken
-        );
-        return answer is { } reader && reader.Bool();
-    }
-
-    /// <summary>Of this member, once it has the revision.</summary>
-    internal async Task<HashResult> HashKvAsync(Revision revision, CancellationToken cancellationToken)
-    {
-        var ready = await ReadIndexAsync(cancellationToken);
-        if (ready != StoreError.None)
-            return new() { Error = ready };
-        return await HashAsync(View, revision, cancellationToken);
+        if (await ReadIndexAsync(cancellationToken) is not StoreError.None and var error)
+            return new(error);
+        var result = await HashAsync(View, revision, cancellationToken);
+        return new(result.Error, result.Hash, result.Compacted.Value);
     }
 
     /// <summary>Returns StateCorrupt if the state cannot be read.</summary>
@@ -110,31 +99,6 @@ public sealed partial class ReplicaLoop
         {
             // The member is stopping.
             return new() { Error = StoreError.Stopped };
-        }
-    }
-
-    async Task<HashResult?> HashKvOfAsync(NodeId member, Revision revision, CancellationToken cancellationToken)
-    {
-        var answer = await network.AskAsync(
-            member,
-            question =>
-            {
-                question.WriteByte((byte)PeerRpcMethod.HashKv);
-                question.WriteLong((ulong)revision.Value);
-            },
-            ContentTimeout,
-            cancellationToken
-        );
-        if (answer is not { } reader)
-            return null;
-        try
-        {
-            return new(reader.Name<StoreError>(), (uint)reader.Long(), new((long)reader.Long()), revision, revision);
-        }
-        catch (InvalidDataException)
-        {
-            // A newer version may know errors that this one does not.
-            return null;
         }
     }
 

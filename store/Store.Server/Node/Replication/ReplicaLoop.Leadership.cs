@@ -30,30 +30,6 @@ public sealed partial class ReplicaLoop
         previous.End();
     }
 
-    /// <summary>Runs an idempotent request at the leader, and again at each new leader until it has a result.</summary>
-    /// <param name="attempt">Given a period with a leader. Returns null to be retried.</param>
-    /// <returns>Null if the request timeout elapses first.</returns>
-    async Task<T?> RetryAtLeaderAsync<T>(Func<Leadership, Task<T?>> attempt, CancellationToken cancellationToken)
-        where T : struct
-    {
-        var started = time.GetTimestamp();
-        do
-        {
-            var current = leadership;
-            try
-            {
-                if (!current.Leader.IsNone && await attempt(current).WaitAsync(cancellationToken) is { } result)
-                    return result;
-            }
-            catch (OperationCanceledException) when (current.Ended.IsCancellationRequested)
-            {
-                // The next leader gets the request.
-            }
-            await current.WaitForEndAsync(LeaderRetryPause, time, cancellationToken);
-        } while (time.GetElapsedTime(started) <= options.RequestTimeout);
-        return null;
-    }
-
     /// <summary>Runs work that is pointless once the leadership has ended.</summary>
     /// <returns>False if the leadership ended first.</returns>
     static async Task<bool> DuringAsync(

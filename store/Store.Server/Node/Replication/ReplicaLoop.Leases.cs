@@ -12,71 +12,37 @@ namespace Store.Server;
 public sealed partial class ReplicaLoop
 {
     /// <summary>Renewals by the read round that they wait for.</summary>
-    readonly Dictionary<ulong, List<(LeaseId Id, TaskCompletionSource<LeaseRenewal> Answer)>> renewing = [];
+    readonly Dictionary<ulong, List<PendingRenewal>> renewing = [];
 
     /// <summary>See <see cref="LeaseRenewal.IsPending"/>.</summary>
-    List<(LeaseId Id, TaskCompletionSource<LeaseRenewal> Answer)> pendingRenewals = [];
+    List<PendingRenewal> pendingRenewals = [];
 
-    public async Task<LeaseRenewal> RenewLeaseAsync(LeaseId id, CancellationToken cancellationToken) =>
-        await RetryAtLeaderAsync(current => TryRenewAsync(current, id), cancellationToken)
-        ?? new(StoreError.Timeout, 0);
-
-    public async Task<LeaseRemaining> LeaseTimeToLiveAsync(LeaseId id, CancellationToken cancellationToken) =>
-        await RetryAtLeaderAsync(current => TryTimeToLiveAsync(current, id), cancellationToken)
-        ?? new(StoreError.Timeout, 0, 0);
-
-    /// <summary>False if another attempt may succeed. A leader that is stopping will have a successor.</summary>
-    bool IsFinal(StoreError error) =>
-        error is StoreError.None or StoreError.LeaseNotFound || (error == StoreError.Stopped && stopping);
-
-    internal Task<LeaseRenewal> RenewHereAsync(LeaseId id)
+    public async Task<LeaseRenewal> RenewLeaseAsync(LeaseId id, CancellationToken cancellationToken)
     {
-        var answer = NewAnswer<LeaseRenewal>();
-        inbox.Renew(id, answer);
+        var response = await CallLeaderAsync(new(PeerRpcMethod.RenewLease, id.Value), cancellationToken);
+        return new(response.Error, response.First);
+    }
+
+    public async Task<LeaseRemaining> LeaseTimeToLiveAsync(LeaseId id, CancellationToken cancellationToken)
+    {
+        var response = await CallLeaderAsync(new(PeerRpcMethod.LeaseTimeToLive, id.Value), cancellationToken);
+        return new(response.Error, response.First, response.Second);
+    }
+
+    Task<PeerRpcResponse> RenewHereAsync(LeaseId id)
+    {
+        var answer = NewAnswer<PeerRpcResponse>();
+        inbox.Renew(new(id, answer));
         return answer.Task;
     }
 
-    internal async Task<LeaseRemaining> TimeToLiveHereAsync(LeaseId id)
+    async Task<PeerRpcResponse> TimeToLiveHereAsync(LeaseId id)
     {
-        var confirmed = await inbox.Read();
-        return confirmed == StoreError.None ? await AskAsync(replica => replica.TimeToLive(id)) : new(confirmed, 0, 0);
+        if (await inbox.Read() is not StoreError.None and var error)
+            return new(error);
+        var lease = await AskAsync(replica => replica.TimeToLive(id));
+        return new(lease.Error, lease.GrantedSeconds, lease.RemainingSeconds);
     }
-
-    async Task<LeaseRenewal?> TryRenewAsync(Leadership current, LeaseId id)
-    {
-        LeaseRenewal renewal;
-        if (current.Leader == Status.Id)
-            renewal = await RenewHereAsync(id).WaitAsync(current.Ended);
-        else if (await AskAboutLeaseAsync(current, PeerRpcMethod.RenewLease, id) is { } reader)
-            renewal = new(reader.Name<StoreError>(), (long)reader.Long());
-        else
-            return null;
-        return IsFinal(renewal.Error) ? renewal : null;
-    }
-
-    async Task<LeaseRemaining?> TryTimeToLiveAsync(Leadership current, LeaseId id)
-    {
-        LeaseRemaining remaining;
-        if (current.Leader == Status.Id)
-            remaining = await TimeToLiveHereAsync(id).WaitAsync(current.Ended);
-        else if (await AskAboutLeaseAsync(current, PeerRpcMethod.LeaseTimeToLive, id) is { } reader)
-            remaining = new(reader.Name<StoreError>(), (long)reader.Long(), (long)reader.Long());
-        else
-            return null;
-        return IsFinal(remaining.Error) ? remaining : null;
-    }
-
-    Task<PayloadReader?> AskAboutLeaseAsync(Leadership current, PeerRpcMethod kind, LeaseId id) =>
-        network.AskAsync(
-            current.Leader,
-            question =>
-            {
-                question.WriteByte((byte)kind);
-                question.WriteLong((ulong)id.Value);
-            },
-            options.RequestTimeout,
-            current.Ended
-        );
 
     /// <summary>On every member, and those that have run out, too, as in etcd.</summary>
     static void CountLeases(IReadOnlyList<IMessage> answers)
@@ -93,12 +59,11 @@ public sealed partial class ReplicaLoop
         }
     }
 
-    void AskToRenew(List<(LeaseId Id, TaskCompletionSource<LeaseRenewal> Answer)> renewals)
+    void AskToRenew(List<PendingRenewal> renewals)
     {
         if (!replica.IsLeader)
         {
-            foreach (var (_, answer) in renewals)
-                answer.TrySetResult(new(StoreError.NotLeader, 0));
+            Fail(renewals, StoreError.NotLeader);
             return;
         }
         renewing.Add(++lastReadId, [.. renewals]);
@@ -112,8 +77,7 @@ public sealed partial class ReplicaLoop
         if (read.Error == StoreError.None)
             Renew(renewals);
         else
-            foreach (var (_, answer) in renewals)
-                answer.TrySetResult(new(read.Error, 0));
+            Fail(renewals, read.Error);
     }
 
     /// <summary>After each new view: what these wait for may be applied by now.</summary>
@@ -126,31 +90,27 @@ public sealed partial class ReplicaLoop
         Renew(again);
     }
 
-    void Renew(List<(LeaseId Id, TaskCompletionSource<LeaseRenewal> Answer)> renewals)
+    void Renew(List<PendingRenewal> renewals)
     {
         foreach (var (id, answer) in renewals)
         {
             var renewal = replica.RenewLease(id);
             if (renewal.IsPending)
             {
-                pendingRenewals.Add((id, answer));
+                pendingRenewals.Add(new(id, answer));
                 continue;
             }
             if (renewal.Error == StoreError.None)
                 ReplicationMetrics.LeasesRenewed.Add();
-            answer.TrySetResult(renewal);
-        }
-    }
-
-    void FailRenewals(List<(LeaseId Id, TaskCompletionSource<LeaseRenewal> Answer)> queued)
-    {
-        foreach (
-            var (_, answer) in queued.Concat(pendingRenewals).Concat(renewing.Values.SelectMany(renewals => renewals))
-        )
-        {
-            answer.TrySetResult(new(StoreError.Stopped, 0));
+            answer.TrySetResult(new(renewal.Error, renewal.TtlSeconds));
         }
     }
 
     public Task<T> ReadLeasesAsync<T>(Func<LeaseReader, T> query) => AskAsync(replica => query(new(replica)));
+
+    static void Fail(IEnumerable<PendingRenewal> renewals, StoreError error)
+    {
+        foreach (var renewal in renewals)
+            renewal.Answer.TrySetResult(new(error));
+    }
 }

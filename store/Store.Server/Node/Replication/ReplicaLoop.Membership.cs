@@ -9,6 +9,50 @@ namespace Store.Server;
 /// leader.</content>
 public sealed partial class ReplicaLoop
 {
+    public async Task<Reply> ChangeMembershipAsync(
+        ConfigChangeKind kind,
+        MemberChange change,
+        CancellationToken cancellationToken
+    )
+    {
+        change.RequestId = NextRequestId();
+        var started = time.GetTimestamp();
+        while (true)
+        {
+            var current = leadership;
+            var answer = await ChangeHereAsync(kind, change, cancellationToken);
+            if (answer.Error == StoreError.NotLeader && !current.Leader.IsNone && current.Leader != Status.Id)
+                answer = await ChangeAtLeaderAsync(current, kind, change, cancellationToken);
+            // Both errors guarantee that the change was not made, and never will be.
+            var mayRetry =
+                answer.Error == StoreError.NotLeader || (answer.Error == StoreError.NoLeader && ExpectsLeader);
+            if (!mayRetry || time.GetElapsedTime(started) > options.RequestTimeout)
+                return answer;
+            await current.WaitForEndAsync(LeaderRetryPause, time, cancellationToken);
+        }
+    }
+
+    public async Task<StoreError> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken)
+    {
+        var id = NextRequestId();
+        return (await RequestAsync(id, replica => replica.TransferLeadership(id, target), cancellationToken)).Error;
+    }
+
+    /// <summary>Starts an operation on the loop's thread, and waits for the reply with the request ID.</summary>
+    async Task<Reply> RequestAsync(ulong id, Action<Replica> start, CancellationToken cancellationToken)
+    {
+        var answer = new Proposal(null);
+        var posted = inbox.Post(replica =>
+        {
+            // The ID is in use if a peer repeats its request.
+            if (answers.TryAdd(id, answer))
+                start(replica);
+            else
+                answer.TrySetResult(new(id, StoreError.TooManyRequests, null));
+        });
+        return posted ? await answer.Task.WaitAsync(cancellationToken) : new(id, StoreError.Stopped, null);
+    }
+
     /// <summary>On the leader; elsewhere NotLeader.</summary>
     internal async Task<Reply> ChangeHereAsync(
         ConfigChangeKind kind,
@@ -24,18 +68,11 @@ public sealed partial class ReplicaLoop
             && !MemberUrls.AreValid(change.Member.PeerURLs)
         )
             return new(change.RequestId, StoreError.MemberBadUrls, null);
-        var answer = new Proposal(null);
-        var posted = inbox.Post(replica =>
-        {
-            // A question repeated by its asker waits for the outcome of the first.
-            if (!answers.TryAdd(change.RequestId, answer))
-                answer.TrySetResult(new(change.RequestId, StoreError.TooManyRequests, null));
-            else
-                replica.ChangeMembership(kind, change);
-        });
-        return posted
-            ? await answer.Task.WaitAsync(cancellationToken)
-            : new(change.RequestId, StoreError.Stopped, null);
+        return await RequestAsync(
+            change.RequestId,
+            replica => replica.ChangeMembership(kind, change),
+            cancellationToken
+        );
     }
 
     /// <summary>The leader's answer, given here only once the change is applied here too: the caller reads the members
@@ -47,24 +84,14 @@ public sealed partial class ReplicaLoop
         CancellationToken cancellationToken
     )
     {
-        var encoded = change.ToByteArray();
-        var asking = network.AskAsync(
-            current.Leader,
-            question =>
-            {
-                question.WriteByte((byte)PeerRpcMethod.ChangeMembership);
-                question.WriteByte((byte)kind);
-                question.WriteBytes(encoded);
-            },
-            options.RequestTimeout,
-            cancellationToken
-        );
-        if (await UntilLeaderIsGoneAsync(asking, current) is not { } reader)
+        var request = new PeerRpcRequest(PeerRpcMethod.ChangeMembership, (long)kind, change.ToByteArray());
+        var asking = CallAsync(current.Leader, request, options.RequestTimeout, cancellationToken);
+        if (await UntilLeaderIsGoneAsync(asking, current) is not { Error: var error })
         {
             var hasChanged = current.Ended.IsCancellationRequested;
             return new(change.RequestId, hasChanged ? StoreError.TimeoutDueToLeaderFail : StoreError.Timeout, null);
         }
-        var error = reader.Name<StoreError>();
+
         if (error == StoreError.None)
             error = await ReadIndexAsync(cancellationToken);
         return new(change.RequestId, error, null);
@@ -73,7 +100,7 @@ public sealed partial class ReplicaLoop
     /// <summary>A membership change is not idempotent, and only the old leader knows its outcome. After a planned
     /// transfer that member still responds, so it is given one election timeout.</summary>
     /// <returns>Null without a response.</returns>
-    async Task<PayloadReader?> UntilLeaderIsGoneAsync(Task<PayloadReader?> asking, Leadership current)
+    async Task<PeerRpcResponse?> UntilLeaderIsGoneAsync(Task<PeerRpcResponse?> asking, Leadership current)
     {
         await ((Task)asking.WaitAsync(current.Ended)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try

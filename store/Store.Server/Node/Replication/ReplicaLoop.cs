@@ -157,43 +157,6 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         return new(inbox.Read());
     }
 
-    public async Task<Reply> ChangeMembershipAsync(
-        ConfigChangeKind kind,
-        MemberChange change,
-        CancellationToken cancellationToken
-    )
-    {
-        change.RequestId = NextRequestId();
-        var started = time.GetTimestamp();
-        while (true)
-        {
-            var current = leadership;
-            var answer = await ChangeHereAsync(kind, change, cancellationToken);
-            if (answer.Error == StoreError.NotLeader && !current.Leader.IsNone && current.Leader != Status.Id)
-                answer = await ChangeAtLeaderAsync(current, kind, change, cancellationToken);
-            // Both errors guarantee that the change was not made, and never will be.
-            var mayRetry =
-                answer.Error == StoreError.NotLeader || (answer.Error == StoreError.NoLeader && ExpectsLeader);
-            if (!mayRetry || time.GetElapsedTime(started) > options.RequestTimeout)
-                return answer;
-            await current.WaitForEndAsync(LeaderRetryPause, time, cancellationToken);
-        }
-    }
-
-    public async Task<StoreError> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken)
-    {
-        var id = NextRequestId();
-        var answer = new Proposal(null);
-        var posted = inbox.Post(replica =>
-        {
-            if (answers.TryAdd(id, answer))
-                replica.TransferLeadership(id, target);
-            else
-                answer.TrySetResult(new(id, StoreError.TooManyRequests, null));
-        });
-        return posted ? (await answer.Task.WaitAsync(cancellationToken)).Error : StoreError.Stopped;
-    }
-
     /// <summary>Runs on the loop's thread between turns; for rare questions only.</summary>
     internal Task<T> AskAsync<T>(Func<Replica, T> question)
     {
@@ -515,7 +478,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         rest.Read?.TrySetResult(StoreError.Stopped);
         foreach (var read in reads.Values)
             read.TrySetResult(StoreError.Stopped);
-        FailRenewals(rest.Renewals);
+        Fail([.. rest.Renewals, .. pendingRenewals, .. renewing.Values.SelectMany(each => each)], StoreError.Stopped);
     }
 
     ulong NextRequestId() => Interlocked.Increment(ref lastRequestId);

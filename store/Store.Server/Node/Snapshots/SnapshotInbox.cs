@@ -17,7 +17,7 @@ namespace Store.Server;
 /// meanwhile, is thrown away.
 /// <para>
 /// One snapshot is received at a time, to bound the disk space. A transfer gives up its place as soon as this member
-/// enters a later term, or when its sender falls silent (<see cref="SnapshotChannel"/>).
+/// enters a later term, or when its sender falls silent (<see cref="FrameChannel"/>).
 /// </para>
 /// </summary>
 sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, TimeProvider time, ILogger logger)
@@ -37,7 +37,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         CancellationToken cancellationToken
     )
     {
-        await using var channel = new SnapshotChannel(
+        await using var channel = new FrameChannel(
             input,
             output.AsStream(leaveOpen: true),
             PeerNetwork.BytesSentTo(from),
@@ -48,7 +48,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         {
             await using var frames = channel.ReceiveAsync(channel.Aborted).GetAsyncEnumerator(channel.Aborted);
             await TransferAsync(from, channel, frames);
-            await channel.SendAsync(FrameType.SnapshotTaken, default);
+            await channel.SendAsync(FrameType.SnapshotTaken, default, channel.Aborted);
         }
         catch (Exception e)
         {
@@ -62,7 +62,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         }
     }
 
-    async Task TransferAsync(NodeId from, SnapshotChannel channel, Frames frames)
+    async Task TransferAsync(NodeId from, FrameChannel channel, Frames frames)
     {
         if (!await frames.MoveNextAsync() || frames.Current.Type != FrameType.SnapshotBegin)
             throw new InvalidDataException("the snapshot does not begin with its term");
@@ -98,7 +98,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
 
     /// <summary>Losing sight of the leader within the term is no reason: the transfer itself may delay
     /// heartbeats.</summary>
-    async Task AbortAfterAsync(Term term, SnapshotChannel channel, CancellationToken arrived)
+    async Task AbortAfterAsync(Term term, FrameChannel channel, CancellationToken arrived)
     {
         while (loop.Leadership is var current && current.Term <= term)
             await current.WaitForEndAsync(Timeout.InfiniteTimeSpan, time, arrived);

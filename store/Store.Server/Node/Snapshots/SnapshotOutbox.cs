@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
 using System.IO.Pipelines;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Store.Raft;
 using Store.State;
@@ -55,15 +54,7 @@ sealed class SnapshotOutbox(
             await SendAsync(to, cancellationToken);
             delivered = true;
         }
-        catch (Exception e)
-            when (e
-                    is IOException
-                        or SocketException
-                        or InvalidDataException
-                        or StorageException
-                        or OperationCanceledException
-                        or ObjectDisposedException
-            )
+        catch (Exception e) when (e is StorageException || PeerServer.EndsConnection(e))
         {
             SnapshotLog.SnapshotNotSent(logger, to.ToString(), IndexFor(to).Value, e.Message);
         }
@@ -103,7 +94,7 @@ sealed class SnapshotOutbox(
         SnapshotLog.SnapshotSending(logger, to.ToString(), loop.View.Applied.Value);
         await using var connection = await network.DialAsync(to, PeerChannel.Snapshot, cancellationToken);
         var input = PipeReader.Create(connection, new(leaveOpen: true));
-        await using var channel = new SnapshotChannel(
+        await using var channel = new FrameChannel(
             input,
             connection,
             PeerNetwork.BytesSentTo(to),
@@ -133,21 +124,21 @@ sealed class SnapshotOutbox(
     }
 
     /// <returns>The number of rounds.</returns>
-    async Task<int> SendRoundsAsync(NodeId to, Term term, SnapshotSender sender, SnapshotChannel channel)
+    async Task<int> SendRoundsAsync(NodeId to, Term term, SnapshotSender sender, FrameChannel channel)
     {
         var begin = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(begin, term.Value);
-        await channel.SendAsync(FrameType.SnapshotBegin, begin);
+        await channel.SendAsync(FrameType.SnapshotBegin, begin, channel.Aborted);
         var rounds = 1;
         while (!await SendRoundAsync(to, term, sender, channel))
             rounds++;
-        await channel.SendAsync(FrameType.SnapshotPiece, sender.End());
-        await channel.SendAsync(FrameType.SnapshotEnd, default);
+        await channel.SendAsync(FrameType.SnapshotPiece, sender.End(), channel.Aborted);
+        await channel.SendAsync(FrameType.SnapshotEnd, default, channel.Aborted);
         return rounds;
     }
 
     /// <returns>True if it was the last round.</returns>
-    async Task<bool> SendRoundAsync(NodeId to, Term term, SnapshotSender sender, SnapshotChannel channel)
+    async Task<bool> SendRoundAsync(NodeId to, Term term, SnapshotSender sender, FrameChannel channel)
     {
         using var snapshot = await Task.Run(create, channel.Aborted);
         // The loop publishes a new term only at the end of the turn, possibly after an apply in that term.
@@ -161,7 +152,7 @@ sealed class SnapshotOutbox(
         var stepped = sender.SentBytes;
         foreach (var piece in sender.Round(snapshot))
         {
-            await channel.SendAsync(FrameType.SnapshotPiece, piece);
+            await channel.SendAsync(FrameType.SnapshotPiece, piece, channel.Aborted);
             // A fast receiver never makes the sender wait. Requests that arrived meanwhile get the thread first.
             await Task.Yield();
             if (hurries || sender.SentBytes - stepped < StepBytes)
@@ -183,7 +174,7 @@ sealed class SnapshotOutbox(
 
     /// <summary>Listens to the receiver during the whole transfer, and aborts it if the connection fails.</summary>
     /// <returns>True once the receiver has confirmed the snapshot.</returns>
-    static async Task<bool> AwaitTakenAsync(SnapshotChannel channel)
+    static async Task<bool> AwaitTakenAsync(FrameChannel channel)
     {
         try
         {
@@ -194,8 +185,7 @@ sealed class SnapshotOutbox(
             }
             channel.Abort("the member closed the connection before it had taken the snapshot");
         }
-        catch (Exception e)
-            when (e is IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception e) when (PeerServer.EndsConnection(e))
         {
             channel.Abort(e.Message);
         }

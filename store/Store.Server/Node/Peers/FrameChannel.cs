@@ -5,17 +5,17 @@ using System.Runtime.CompilerServices;
 namespace Store.Server;
 
 /// <summary>
-/// One end of a snapshot connection. Both ends send pings, also while they create or verify a checkpoint. So a peer
-/// that is stopped or unreachable is detected within <see cref="PeerLink.SilenceMax"/>, and a busy one is waited for.
+/// One end of a request or snapshot connection. It sends pings, also while its owner is busy, so a peer that is stopped
+/// or unreachable is detected within <see cref="PeerLink.SilenceMax"/>.
 /// </summary>
-sealed class SnapshotChannel : IAsyncDisposable
+sealed class FrameChannel : IAsyncDisposable
 {
     /// <summary>A peer that pings but accepts no data for this long has a hung disk.</summary>
     static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(60);
 
     readonly PipeReader input;
     readonly Stream output;
-    readonly Counter bytesSent;
+    readonly Counter? bytesSent;
     readonly TimeProvider time;
     readonly CancellationTokenSource aborted;
     readonly SemaphoreSlim writing = new(1, 1);
@@ -25,10 +25,10 @@ sealed class SnapshotChannel : IAsyncDisposable
     readonly Task pinging;
     string? abortReason;
 
-    public SnapshotChannel(
+    public FrameChannel(
         PipeReader input,
         Stream output,
-        Counter bytesSent,
+        Counter? bytesSent,
         TimeProvider time,
         CancellationToken cancellationToken
     )
@@ -40,7 +40,7 @@ sealed class SnapshotChannel : IAsyncDisposable
         pinging = PingAsync();
     }
 
-    /// <summary>Canceled when the transfer is abandoned.</summary>
+    /// <summary>Canceled when the connection is abandoned.</summary>
     public CancellationToken Aborted => aborted.Token;
 
     /// <summary>The first reason given to <see cref="Abort"/>, or null.</summary>
@@ -53,9 +53,12 @@ sealed class SnapshotChannel : IAsyncDisposable
         _ = aborted.CancelAsync();
     }
 
-    public async Task SendAsync(FrameType type, ReadOnlyMemory<byte> payload)
+    /// <param name="cancellationToken">Ends only the wait for earlier frames: half a frame would break the
+    /// connection.</param>
+    public async Task SendAsync(FrameType type, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
     {
-        await writing.WaitAsync(Aborted);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(Aborted, cancellationToken);
+        await writing.WaitAsync(either.Token);
         try
         {
             frame.Clear();
@@ -65,7 +68,7 @@ sealed class SnapshotChannel : IAsyncDisposable
             Arm(writeTimer, WriteTimeout);
             await output.WriteAsync(frame.WrittenMemory, Aborted);
             Arm(writeTimer, Timeout.InfiniteTimeSpan);
-            bytesSent.Add(frame.Count);
+            bytesSent?.Add(frame.Count);
         }
         finally
         {
@@ -73,7 +76,7 @@ sealed class SnapshotChannel : IAsyncDisposable
         }
     }
 
-    /// <summary>The peer's frames, except pings. Time that the caller spends on a frame does not count as
+    /// <summary>The peer's frames, except pings and pongs. Time that the caller spends on a frame does not count as
     /// silence.</summary>
     public async IAsyncEnumerable<(FrameType Type, ReadOnlyMemory<byte> Payload)> ReceiveAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken
@@ -85,7 +88,7 @@ sealed class SnapshotChannel : IAsyncDisposable
             Arm(silenceTimer, Timeout.InfiniteTimeSpan);
             // The reader returns buffered data without checking the token.
             cancellationToken.ThrowIfCancellationRequested();
-            if (received.Type != FrameType.Ping)
+            if (received.Type is not (FrameType.Ping or FrameType.Pong))
                 yield return received;
             Arm(silenceTimer, PeerLink.SilenceMax);
         }
@@ -95,7 +98,7 @@ sealed class SnapshotChannel : IAsyncDisposable
     {
         using var timer = new PeriodicTimer(PeerLink.PingInterval, time);
         while (await timer.WaitForNextTickAsync(Aborted))
-            await SendAsync(FrameType.Ping, default);
+            await SendAsync(FrameType.Ping, default, Aborted);
     }
 
     ITimer AbortTimer(string reason) =>
@@ -107,8 +110,10 @@ sealed class SnapshotChannel : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await aborted.CancelAsync();
-        // A ping fails only on a broken connection, which the transfer reports.
+        // A ping fails only on a broken connection, which the owner reports.
         await pinging.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // Canceled senders must leave the semaphore before it is disposed.
+        await writing.WaitAsync(CancellationToken.None);
         await writeTimer.DisposeAsync();
         await silenceTimer.DisposeAsync();
         aborted.Dispose();
