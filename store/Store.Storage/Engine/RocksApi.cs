@@ -36,65 +36,11 @@ static unsafe partial class RocksApi
     [LibraryImport(Library)]
     internal static partial void rocksdb_options_destroy(nint options);
 
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_create_if_missing(nint options, byte value);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_create_missing_column_families(nint options, byte value);
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void rocksdb_get_options_from_string(nint basis, string text, nint result, ref nint error);
 
     [LibraryImport(Library)]
     internal static partial void rocksdb_options_set_paranoid_checks(nint options, byte value);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_max_open_files(nint options, int count);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_stats_dump_period_sec(nint options, uint seconds);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_info_log_level(nint options, int level);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_max_log_file_size(nint options, nuint bytes);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_keep_log_file_num(nint options, nuint count);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_bytes_per_sync(nint options, ulong bytes);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_atomic_flush(nint options, byte value);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_max_background_jobs(nint options, int count);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_max_manifest_file_size(nint options, nuint bytes);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_write_buffer_size(nint options, nuint bytes);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_max_write_buffer_number(nint options, int count);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_target_file_size_base(nint options, ulong bytes);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_max_bytes_for_level_base(nint options, ulong bytes);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_max_compaction_bytes(nint options, ulong bytes);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_manifest_preallocation_size(nint options, nuint bytes);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_compression(nint options, int compression);
-
-    [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_level_compaction_dynamic_level_bytes(nint options, byte value);
 
     [LibraryImport(Library)]
     internal static partial void rocksdb_options_set_block_based_table_factory(nint options, nint tableOptions);

@@ -63,7 +63,7 @@ sealed unsafe partial class DatabaseHandle : NativeHandle
     internal static DatabaseHandle Open(string folder, RocksOptions options, bool readOnly, EngineCorruption corruption)
     {
         using var settings = new RocksSettings(options, DiskLayout.Of(folder));
-        BackgroundErrors.Listen(settings.Database, corruption);
+        new RocksEventListener(options.Reserve, new(corruption)).AddTo(settings.Database);
         var names = RocksSettings.Names;
         var families = new nint[names.Length];
         nint error = 0;
@@ -329,11 +329,7 @@ sealed unsafe class IteratorHandle : NativeHandle
     internal EngineRow Row()
     {
         var key = rocksdb_iter_key(handle, out var keyLength);
-        var value = rocksdb_iter_value(handle, out var valueLength);
-        return new(
-            new ReadOnlySpan<byte>((void*)key, checked((int)keyLength)).ToArray(),
-            new ReadOnlySpan<byte>((void*)value, checked((int)valueLength)).ToArray()
-        );
+        return new(new ReadOnlySpan<byte>(key, checked((int)keyLength)).ToArray(), Value());
     }
 
     protected override bool ReleaseHandle()

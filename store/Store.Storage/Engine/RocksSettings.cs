@@ -10,9 +10,8 @@ namespace Store.Storage;
 sealed class RocksSettings : IDisposable
 {
     internal const int ManifestBytesMax = 4 << 20;
-    const int LogWarnings = 2;
-    const int Uncompressed = 0;
-    const int Lz4 = 4;
+    const string Uncompressed = "kNoCompression";
+    const string Lz4 = "kLZ4Compression";
 
     /// <summary>Column families: the one that RocksDB insists on, which stays empty, then one for each
     /// <see cref="Table"/>. The names stand on disk.</summary>
@@ -28,26 +27,27 @@ sealed class RocksSettings : IDisposable
         this.layout = layout;
         var memtableBytes = Math.Min(options.MemtableBytes, layout.MemtableBytes);
         cache = rocksdb_cache_create_lru((nuint)options.BlockCacheBytes);
-        Database = rocksdb_options_create();
-        rocksdb_options_set_create_if_missing(Database, 1);
-        rocksdb_options_set_create_missing_column_families(Database, 1);
-        rocksdb_options_set_paranoid_checks(Database, 1);
-        rocksdb_options_set_max_open_files(Database, 512);
-        rocksdb_options_set_stats_dump_period_sec(Database, 0);
-        rocksdb_options_set_info_log_level(Database, LogWarnings);
-        rocksdb_options_set_max_log_file_size(Database, 1 << 20);
-        rocksdb_options_set_keep_log_file_num(Database, 2);
-        rocksdb_options_set_bytes_per_sync(Database, 1 << 20);
-        rocksdb_options_set_atomic_flush(Database, 1);
-        rocksdb_options_set_max_background_jobs(Database, 2);
-        rocksdb_options_set_max_manifest_file_size(Database, ManifestBytesMax);
+        Database = Parse(
+            $"""
+            create_if_missing=true;
+            create_missing_column_families=true;
+            paranoid_checks=true;
+            max_open_files=512;
+            stats_dump_period_sec=0;
+            info_log_level=WARN_LEVEL;
+            max_log_file_size=1M;
+            keep_log_file_num=2;
+            bytes_per_sync=1M;
+            atomic_flush=true;
+            max_background_jobs=2;
+            max_manifest_file_size={ManifestBytesMax};
+            manifest_preallocation_size=64K;
+            """
+        );
         // The MANIFEST then has a checksum of each whole SST file, which snapshots and the scrubber verify.
         var checksums = rocksdb_file_checksum_gen_crc32c_factory_create();
         rocksdb_options_set_file_checksum_gen_factory(Database, checksums);
         rocksdb_file_checksum_gen_factory_destroy(checksums);
-        rocksdb_options_set_manifest_preallocation_size(Database, 64 << 10);
-        if (options.Reserve is { } reserve)
-            ReserveListener.Listen(Database, reserve);
         Families =
         [
             Family(64 << 10, 4 << 10, Uncompressed),
@@ -64,17 +64,20 @@ sealed class RocksSettings : IDisposable
     /// <summary>In the order of <see cref="Names"/>.</summary>
     internal nint[] Families { get; }
 
-    nint Family(long memtableBytes, int blockBytes, int compression)
+    nint Family(long memtableBytes, int blockBytes, string compression)
     {
-        var options = rocksdb_options_create();
-        rocksdb_options_set_write_buffer_size(options, (nuint)memtableBytes);
-        rocksdb_options_set_max_write_buffer_number(options, 2);
-        rocksdb_options_set_compression(options, compression);
-        rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
         // A compaction writes its output before it deletes its input, so it must fit into the disk reserve.
-        rocksdb_options_set_target_file_size_base(options, (ulong)layout.TableFileBytes);
-        rocksdb_options_set_max_bytes_for_level_base(options, (ulong)layout.LevelBytes);
-        rocksdb_options_set_max_compaction_bytes(options, (ulong)layout.LevelBytes);
+        var options = Parse(
+            $"""
+            write_buffer_size={memtableBytes};
+            max_write_buffer_number=2;
+            compression={compression};
+            level_compaction_dynamic_level_bytes=true;
+            target_file_size_base={layout.TableFileBytes};
+            max_bytes_for_level_base={layout.LevelBytes};
+            max_compaction_bytes={layout.LevelBytes};
+            """
+        );
         var table = rocksdb_block_based_options_create();
         rocksdb_block_based_options_set_block_size(table, (nuint)blockBytes);
         rocksdb_block_based_options_set_block_cache(table, cache);
@@ -82,6 +85,16 @@ sealed class RocksSettings : IDisposable
         rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1);
         rocksdb_options_set_block_based_table_factory(options, table);
         rocksdb_block_based_options_destroy(table);
+        return options;
+    }
+
+    /// <summary>The defaults, overridden by settings in the syntax of RocksDB's OPTIONS file.</summary>
+    static nint Parse(string settings)
+    {
+        var options = rocksdb_options_create();
+        nint error = 0;
+        rocksdb_get_options_from_string(options, settings, options, ref error);
+        Check(error);
         return options;
     }
 

@@ -29,7 +29,9 @@ public static class SnapshotRestore
         var walWasThere = walDirectory is not null && RequireEmpty(walDirectory, "wal-dir");
         try
         {
-            return Fill(read, dataDirectory, walDirectory, identity, first, options);
+            using var staged = StagedDataDirectory.Make(read, dataDirectory, walDirectory, identity, first, options);
+            staged.Finish();
+            return staged.Restored;
         }
         catch (Exception e)
         {
@@ -70,20 +72,6 @@ public static class SnapshotRestore
                             + " give another --data-dir"
                     )
             );
-    }
-
-    static RestoredState Fill(
-        Func<string, IEnumerable<BackendPair>> read,
-        string dataDirectory,
-        string? walDirectory,
-        DataOwner identity,
-        PersistRequest first,
-        RestoreOptions options
-    )
-    {
-        using var draft = StagedDataDirectory.Make(read, dataDirectory, walDirectory, identity, first, options);
-        draft.Finish();
-        return draft.Restored;
     }
 
     /// <summary>True when the folder is there. Files of etcd's log do not count.</summary>
