@@ -407,7 +407,7 @@ public sealed record BlockedStatus
 {
     [JsonPropertyName("rule")]
     [Doc("The planner's rule that declined.")]
-    public required RuleId Rule { get; init; }
+    public required string Rule { get; init; }
 
     [JsonPropertyName("reason")]
     [Doc("Why, in one word.")]

@@ -101,6 +101,7 @@ sealed class MemberBuilder(int number)
     public V1StatefulSet Set(StoreCluster cluster, MemberList? membership, string token, string defaultImage)
     {
         var set = MemberStatefulSet.Build(
+            Planner.Features,
             cluster,
             Name(cluster),
             Held(cluster, membership),
@@ -117,7 +118,7 @@ sealed class MemberBuilder(int number)
     {
         var image = PodImage ?? SetImage ?? StoreImage.Of(cluster.Spec, defaultImage);
         var template = MemberStatefulSet
-            .Build(cluster, Name(cluster), Held(cluster, membership), token, image)
+            .Build(Planner.Features, cluster, Name(cluster), Held(cluster, membership), token, image)
             .Spec.Template;
         if (WaitsFor is { } gate and not "ContainersReady")
             template.Spec.ReadinessGates = [new V1PodReadinessGate { ConditionType = gate }];

@@ -151,6 +151,7 @@ sealed class World
         var view = new ClusterView
         {
             Cluster = cluster,
+            Features = Planner.Features,
             ObservedAt = Now,
             DefaultImage = image,
             Services =
@@ -187,30 +188,31 @@ sealed class World
             Revisions = revisions,
             WarningEvents = warnings,
             Secrets = secrets,
-            Given = given,
-            SecretsRefused = secretsRefused,
-            Handshakes = handshakes,
-            Agents = agents,
-            RestoreBackup = restoreBackup,
-            Approved = approved,
-            VolumeAcceptedAt = Now,
             Membership = membership,
             Reports = members
                 .Values.Where(member => member.Answers)
                 .ToDictionary(member => new MemberName(name, member.Number), member => member.Report()),
-        };
+        }
+            .With(
+                new TlsObservation
+                {
+                    ExternalSecrets = given,
+                    SecretsError = secretsRefused,
+                    Handshakes = handshakes,
+                }
+            )
+            .With(new BackupObservation { Agents = agents })
+            .With(new BootstrapObservation { SourceBackup = restoreBackup })
+            .With(new RestoreObservation { Approved = approved, VolumeAcceptedAt = Now });
         if (certificates && status?.ClusterToken is not null)
             view = IssuedCertificates.AddTo(view);
         // Kubernetes would make the wanted pods. An invalid spec has none.
-        return SpecValidation.Check(cluster) is null
-            ? view with
-            {
-                Trial = new PodDryRun(Rollback.Render(view), Refusal: null, Now),
-            }
+        return SpecValidation.Check(Planner.Features, cluster) is null
+            ? view.With(new PodDryRun(EffectiveSpec.Render(view), Refusal: null, Now))
             : view;
     }
 
-    public Plan Plan() => Planner.Decide(Diagnosis.Of(View()));
+    public Plan Plan() => Planner.Decide(Planner.Diagnose(View()));
 
     World With(Action change)
     {

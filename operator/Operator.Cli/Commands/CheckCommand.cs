@@ -33,8 +33,8 @@ static class CheckCommand
     static string? Validate(JsonNode item) =>
         ((string?)item["apiVersion"] == StoreCluster.ApiVersionText ? (string?)item["kind"] : null) switch
         {
-            StoreCluster.KindText => SpecValidation.Check(Kubectl.Read<StoreCluster>(item)),
-            StoreBackupSchedule.KindText => ScheduleRun.Mistake(Kubectl.Read<StoreBackupSchedule>(item)),
+            StoreCluster.KindText => SpecValidation.Check(Planner.Features, Kubectl.Read<StoreCluster>(item)),
+            StoreBackupSchedule.KindText => ScheduleRun.SpecError(Kubectl.Read<StoreBackupSchedule>(item)),
             _ => null,
         };
 }

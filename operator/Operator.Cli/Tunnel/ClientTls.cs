@@ -15,7 +15,7 @@ sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStrea
         // Not status.clientSecretName, which could be made to name any Secret.
         var name = cluster.Spec.Issuer(TlsSide.Client).Provided is { } provided
             ? (provided.Operator ?? provided.Member).Name
-            : CertificateNames.Applications(cluster.Name());
+            : SecretNames.Applications(cluster.Name());
         var secret = await kubectl.GetAsync<V1Secret>(name, $"the client certificate in Secret {name} is required");
         try
         {

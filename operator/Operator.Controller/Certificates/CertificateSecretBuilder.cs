@@ -7,7 +7,7 @@ namespace Operator.Controller;
 static class CertificateSecretBuilder
 {
     /// <summary>A new authority, alone or beside the one that it is to replace.</summary>
-    public static V1Secret Authority(ClusterView view, Step.CreateCA mint)
+    public static V1Secret Authority(ClusterView view, CreateCA mint)
     {
         var name = $"{view.Namespace}/{view.Name} {mint.Side.Word()} CA";
         var made = CertificateSigner.Authority(name, Lifetime.OfAuthority(view.Spec, mint.Side), view.ObservedAt);
@@ -20,7 +20,7 @@ static class CertificateSecretBuilder
         return authority.Secret(view.Cluster, mint.Side, mint.Version);
     }
 
-    public static V1Secret Leaf(ClusterView view, Step.IssueCertificate issue)
+    public static V1Secret Leaf(ClusterView view, IssueCertificate issue)
     {
         var wanted = issue.Wanted;
         var (pem, key) = CertificateSigner.Leaf(

@@ -10,17 +10,17 @@ static class CertificateEvents
     {
         switch (step)
         {
-            case Step.IssueCertificate { IsRenewal: true } issue:
+            case IssueCertificate { IsRenewal: true } issue:
                 events.Normal(cluster, "CertificateRenewed", $"renewed {issue.Wanted.Secret}: {issue.Why}");
                 break;
-            case Step.Rotate { Rotation.Phase: RotationStatus.Announcing } rotate:
+            case Rotate { Rotation.Phase: RotationStatus.Announcing } rotate:
                 events.Normal(
                     cluster,
                     "CARotationStarted",
                     $"the {rotate.Side.Word()} CA is being rotated: {rotate.Rotation.Reason}"
                 );
                 break;
-            case Step.FinishRotation rotated:
+            case FinishRotation rotated:
                 events.Normal(cluster, "CARotated", $"the {rotated.Side.Word()} CA was rotated");
                 break;
         }

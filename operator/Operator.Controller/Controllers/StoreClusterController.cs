@@ -42,19 +42,16 @@ sealed partial class StoreClusterController(
     {
         var key = ObjectKey.Of(entity);
         var observed = await observer.ObserveAsync(entity, cancellation);
-        var view = observed with
+        var view = observed.With(new RolloutObservation { IsAdmitted = turns.Has(key) }) with
         {
-            HasTurn = turns.Has(key),
             Operator = installation,
             RefusedSteps = refused.Recent(key, observed.ObservedAt),
         };
-        var diagnosis = Diagnosis.Of(view);
+        var diagnosis = Planner.Diagnose(view);
         var plan = Planner.Decide(diagnosis);
         if (plan is not { Step: null, Blocked.Count: 0 })
             observer.Invalidate(key);
-        var step = plan.Step is Step.MintToken mint
-            ? new Step.LatchToken(mint.Recovered ?? NewToken(), mint)
-            : plan.Step;
+        var step = plan.Step is MintToken mint ? new LatchToken(mint.Recovered ?? NewToken(), mint) : plan.Step;
         if (step is not null)
             LogStepping(key, plan.Rule, Words(step));
 
@@ -83,7 +80,7 @@ sealed partial class StoreClusterController(
         if (isNext && step is null)
             return Result.Soon;
         if (step is not null)
-            return await ExecuteAsync(entity, view, plan.Rule, step, cancellation);
+            return await ExecuteAsync(entity, view, plan, step, cancellation);
         return plan.Again is { } again && await TryAgainAsync(key, view, again, cancellation)
             ? Result.Soon
             : Rest(key, diagnosis, plan);
@@ -103,7 +100,7 @@ sealed partial class StoreClusterController(
     async Task<Result> ExecuteAsync(
         StoreCluster entity,
         ClusterView view,
-        RuleId rule,
+        Plan plan,
         Step step,
         CancellationToken cancellation
     )
@@ -119,7 +116,7 @@ sealed partial class StoreClusterController(
             // The same step again: the caches do not show yet what it did.
             var again = done.GetValueOrDefault(key) == step.Identity();
             done[key] = step.Identity();
-            if (again && IsPatch(step) && !Planner.IsNeeded(rule, view))
+            if (again && IsPatch(step) && !plan.IsBlocking)
             {
                 var undone = $"{Words(step)} changes nothing: something undoes it, such as an admission webhook";
                 refused.Add(key, step, Reason.ChangeReverted, undone, view.ObservedAt);
@@ -131,22 +128,22 @@ sealed partial class StoreClusterController(
             return again ? Result.After(Waiting) : Result.Soon;
         }
 
-        var told = $"{rule}: {error}";
+        var told = $"{plan.Rule}: {error}";
         // Members refuse some changes for a while, such as with "unhealthy cluster" in the first seconds of a new
         // voter. That is no error: ask again each second.
-        var passes = step is Step.MemberChange;
+        var passes = step is MemberChange;
         if (!passes)
             refused.Add(key, step, Reason.ObjectRejected, error.Message, view.ObservedAt);
-        if (!passes && !Planner.IsNeeded(rule, view))
+        if (!passes && !plan.IsBlocking)
         {
-            LogStepFailed(key, rule, error);
+            LogStepFailed(key, plan.Rule, error);
             events.Record(entity, Reason.ObjectRejected, told);
             return Result.Soon;
         }
 
         if (errors.GetValueOrDefault(key).Words != told)
         {
-            LogStepFailed(key, rule, error);
+            LogStepFailed(key, plan.Rule, error);
             errors[key] = (told, view.ObservedAt);
         }
 
@@ -234,8 +231,8 @@ sealed partial class StoreClusterController(
     static string NewToken() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
 
     [LoggerMessage(LogLevel.Information, "{Cluster}: {Rule}: {Step}")]
-    partial void LogStepping(ObjectKey cluster, RuleId rule, string step);
+    partial void LogStepping(ObjectKey cluster, string rule, string step);
 
     [LoggerMessage(LogLevel.Warning, "{Cluster}: {Rule} failed: {Error}")]
-    partial void LogStepFailed(ObjectKey cluster, RuleId rule, ReconcileError error);
+    partial void LogStepFailed(ObjectKey cluster, string rule, ReconcileError error);
 }

@@ -12,8 +12,8 @@ static class PodTemplateRules
         "^(data|switch-over|etcd-credentials|tls-(client|peer)"
         + "|(backup|restore)-(login|credentials|authority|authorization|volume|key))$";
 
-    const string Containers = $"['{MemberStatefulSet.Store}', '{AgentContainer.Name}']",
-        InitContainers = $"['{RestoreContainer.Name}', '{MigrationContainer.Name}']",
+    const string Containers = $"['{ContainerNames.Store}', '{ContainerNames.Agent}']",
+        InitContainers = $"['{ContainerNames.Restore}', '{ContainerNames.Migrate}']",
         IsAdded = $"!(self.name in {Containers} || self.name in {InitContainers})";
 
     static readonly string OwnPorts =
@@ -70,7 +70,7 @@ static class PodTemplateRules
         ),
         (
             typeof(V1Container),
-            $"self.name != '{MemberStatefulSet.Store}' || !has(self.env)"
+            $"self.name != '{ContainerNames.Store}' || !has(self.env)"
                 + " || self.env.all(e, !e.name.startsWith('ETCD_') && !e.name.startsWith('STORE_'))",
             "ETCD_* and STORE_* variables could contradict the operator's flags; use spec.server.extraArgs"
         ),

@@ -10,14 +10,14 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
 {
     public async Task<ReconcileError?> ExecuteAsync(
         ObjectWriter writer,
-        Step.Authentication step,
+        AuthChange step,
         CancellationToken cancellation
     )
     {
         var view = writer.View;
         if (await IsStaleAsync(writer))
             return null;
-        if (step is Step.CreateLogin create)
+        if (step is CreateLogin create)
         {
             var password = RandomNumberGenerator.GetHexString(32, lowercase: true);
             // The token stays: if the former Secret was lost, it is the only way to set the new password.
@@ -28,16 +28,12 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
 
         if (AddressOf(view) is not { } address)
             return new NoMemberAvailableError();
-        var users = members.Users(
-            address,
-            step is Step.EnableAuth ? null : observer.TokenOf(view.Cluster),
-            cancellation
-        );
+        var users = members.Users(address, step is EnableAuth ? null : observer.TokenOf(view.Cluster), cancellation);
         return step switch
         {
-            Step.DeleteLogin delete => ForgetToken(view, await users.DeleteAsync(delete.Login.User))
+            DeleteLogin delete => ForgetToken(view, await users.DeleteAsync(delete.Login.User))
                 ?? await writer.DeleteAsync<V1Secret>(delete.Login.SecretOf(view.Name), delete.SecretUid),
-            Step.DisableAuth => await users.DisableAsync(),
+            DisableAuth => await users.DisableAsync(),
             _ => await SetCredentialsAsync(view, step, users, await observer.ReadSecretsAsync(view, cancellation)),
         };
     }
@@ -47,7 +43,7 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
         if (secrets?.Operator.Password is not { } password)
             return new PasswordMissingError(SystemUser.Operator.User);
         var own = new Account(SystemUser.Operator.User, password, SystemUser.RootRole);
-        if (step is Step.RenewLogin)
+        if (step is RenewLogin)
             return ForgetToken(view, await users.SetPasswordAsync(own.User, password));
         if (secrets.RootPassword is not { } root)
             return new PasswordMissingError(UserClient.Root);
@@ -56,17 +52,13 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
             : [];
         return step switch
         {
-            Step.EnableAuth => await users.EnableAsync([
-                new(UserClient.Root, root, SystemUser.RootRole),
-                own,
-                .. client,
-            ]),
-            Step.GiveClientRole => await users.EnsureAsync(client.Single()),
-            Step.GiveAgentsRole => secrets.Agents.Password is { } agents
+            EnableAuth => await users.EnableAsync([new(UserClient.Root, root, SystemUser.RootRole), own, .. client]),
+            GiveClientRole => await users.EnsureAsync(client.Single()),
+            GiveAgentsRole => secrets.Agents.Password is { } agents
                 ? await users.EnsureAsync(new(SystemUser.Agents.User, agents, SystemUser.BackupRole))
                 : new PasswordMissingError(SystemUser.Agents.User),
-            Step.RestoreLogin => ForgetToken(view, await users.EnsureAsync(own)),
-            Step.SetRootPassword => await users.SetPasswordAsync(UserClient.Root, root),
+            RestoreLogin => ForgetToken(view, await users.EnsureAsync(own)),
+            SetRootPassword => await users.SetPasswordAsync(UserClient.Root, root),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
     }

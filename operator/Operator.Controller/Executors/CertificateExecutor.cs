@@ -11,19 +11,16 @@ sealed class CertificateExecutor(ObjectWriter writer)
     public Task<ReconcileError?> ExecuteAsync(Step.CertificateChange step) =>
         step switch
         {
-            Step.CreateCA { Version: null } ca => CreateCAAsync(CertificateSecretBuilder.Authority(view, ca)),
-            Step.CreateCA ca => ApplyAsync(CertificateSecretBuilder.Authority(view, ca)),
-            Step.IssueCertificate issue => ApplyAsync(CertificateSecretBuilder.Leaf(view, issue)),
-            Step.RefreshPod refresh => writer.PatchAsync<V1Pod>(
+            CreateCA { Version: null } ca => CreateCAAsync(CertificateSecretBuilder.Authority(view, ca)),
+            CreateCA ca => ApplyAsync(CertificateSecretBuilder.Authority(view, ca)),
+            IssueCertificate issue => ApplyAsync(CertificateSecretBuilder.Leaf(view, issue)),
+            RefreshPod refresh => writer.PatchAsync<V1Pod>(
                 refresh.Pod,
                 Fields.Annotation(refresh.Uid, Annotations.Certificates, refresh.Contents)
             ),
             Step.OwnSecret own => writer.SetOwnedAsync<V1Secret>(own.Secret, own.Uid, own.Owned),
-            Step.DeleteSecret delete => writer.DeleteAsync<V1Secret>(delete.Secret, delete.Uid),
-            Step.DeleteManagedCertificate delete => writer.DeleteAsync<ManagedCertificate>(
-                delete.Certificate,
-                delete.Uid
-            ),
+            DeleteSecret delete => writer.DeleteAsync<V1Secret>(delete.Secret, delete.Uid),
+            DeleteManagedCertificate delete => writer.DeleteAsync<ManagedCertificate>(delete.Certificate, delete.Uid),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 

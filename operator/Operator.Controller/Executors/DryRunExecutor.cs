@@ -9,11 +9,7 @@ namespace Operator.Controller;
 sealed class DryRunExecutor(KubeApi api, Caches caches)
 {
     /// <summary>An operator that may not list quotas goes by the dry run alone.</summary>
-    public async Task<ReconcileError?> ExecuteAsync(
-        ClusterView view,
-        Step.TryPod attempt,
-        CancellationToken cancellation
-    )
+    public async Task<ReconcileError?> ExecuteAsync(ClusterView view, TryPod attempt, CancellationToken cancellation)
     {
         var error = await api.DryRunAsync(attempt.Pod, cancellation);
         var quotas = await api.ListAsync<V1ResourceQuota>(view.Namespace, labels: null, fields: null, cancellation);
@@ -26,7 +22,7 @@ sealed class DryRunExecutor(KubeApi api, Caches caches)
         // The dry run counts the old pod against the quota too, so PodQuota decides about quotas.
         Decision.Decline? refusal =
             error is { ExceedsQuota: false }
-                ? new(Reason.PodRejected, $"{kept} ({ContainerResources.Advice(attempt.Pod.Spec)}): {error.Detail}")
+                ? new(Reason.PodRejected, $"{kept} ({PodHealth.ResourceAdvice(attempt.Pod.Spec)}): {error.Detail}")
             : shortfall is not null ? new(Reason.QuotaExceeded, $"{kept}: {shortfall}")
             : null;
         caches.Trials[ObjectKey.Of(view.Cluster)] = new PodDryRun(attempt.Template, refusal, view.ObservedAt)
@@ -36,11 +32,7 @@ sealed class DryRunExecutor(KubeApi api, Caches caches)
         return null;
     }
 
-    public async Task<ReconcileError?> ExecuteAsync(
-        ClusterView view,
-        Step.TryVolume attempt,
-        CancellationToken cancellation
-    )
+    public async Task<ReconcileError?> ExecuteAsync(ClusterView view, TryVolume attempt, CancellationToken cancellation)
     {
         if (await api.DryRunAsync(attempt.Claim, cancellation) is { } error)
             return new WrappedError(

@@ -24,13 +24,13 @@ sealed class Executor(
         var writer = new ObjectWriter(api, caches, view, cancellation);
         return step switch
         {
-            Step.MemberChange change => membership.ExecuteAsync(view, change, cancellation),
-            Step.Authentication change => auth.ExecuteAsync(writer, change, cancellation),
+            MemberChange change => membership.ExecuteAsync(view, change, cancellation),
+            AuthChange change => auth.ExecuteAsync(writer, change, cancellation),
             Step.ClaimChange change => new ClaimExecutor(writer).ExecuteAsync(change),
             Step.CertificateChange change => new CertificateExecutor(writer).ExecuteAsync(change),
             Step.Apply { Object: V1Secret secret } => new CertificateExecutor(writer).ApplyAsync(secret),
-            Step.TryPod attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
-            Step.TryVolume attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
+            TryPod attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
+            TryVolume attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
             _ => new ObjectExecutor(writer, caches, drift).ExecuteAsync(step),
         };
     }

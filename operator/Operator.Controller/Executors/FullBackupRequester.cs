@@ -29,13 +29,14 @@ sealed class FullBackupRequester(
             new ClusterView
             {
                 Cluster = cluster,
+                Features = Planner.Features,
                 ObservedAt = time.GetUtcNow().UtcDateTime,
                 DefaultImage = "",
                 Pods = pods,
             },
             cancellation
         );
-        if (view.SecretsRefused is { } unread)
+        if (view.Tls.SecretsError is { } unread)
             return new SecretsUnreadableError("the Secrets of the cluster's certificates", unread);
         if (members.AgentOf(view, member) is not { } address)
             return null;

@@ -5,17 +5,13 @@ namespace Operator.Controller;
 /// <summary>Changes the membership, or transfers the leadership.</summary>
 sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
 {
-    public async Task<ReconcileError?> ExecuteAsync(
-        ClusterView view,
-        Step.MemberChange step,
-        CancellationToken cancellation
-    )
+    public async Task<ReconcileError?> ExecuteAsync(ClusterView view, MemberChange step, CancellationToken cancellation)
     {
         var address = step switch
         {
-            Step.MoveLeader move => members.EndpointOf(view, move.From),
-            Step.Promote promote => AnyMember(view, promote.Member),
-            Step.RemoveMember remove => AnyMember(view, remove.Member),
+            MoveLeader move => members.EndpointOf(view, move.From),
+            Promote promote => AnyMember(view, promote.Member),
+            RemoveMember remove => AnyMember(view, remove.Member),
             _ => AnyMember(view, subject: null),
         };
         if (address is null)
@@ -23,16 +19,16 @@ sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
         var member = members.Session(address, tokens.Of(view.Cluster)?.Token, cancellation);
         Func<Task> change = step switch
         {
-            Step.AddLearner add => async () =>
+            AddLearner add => async () =>
                 await member.Cluster.MemberAddAsync(
                     new() { PeerURLs = { add.PeerUrl }, IsLearner = true },
                     member.Slow
                 ),
-            Step.Promote promote => async () =>
+            Promote promote => async () =>
                 await member.Cluster.MemberPromoteAsync(new() { ID = promote.Id }, member.Slow),
-            Step.RemoveMember remove => async () =>
+            RemoveMember remove => async () =>
                 await member.Cluster.MemberRemoveAsync(new() { ID = remove.Id }, member.Slow),
-            Step.MoveLeader move => async () =>
+            MoveLeader move => async () =>
                 await member.Maintenance.MoveLeaderAsync(new() { TargetID = move.ToId }, member.Slow),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };

@@ -20,7 +20,7 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             Step.Apply { Object: PodMonitor monitor } => children.WriteAsync(monitor),
             Step.Apply { Object: ManagedCertificate certificate } => children.WriteAsync(certificate),
             Step.ScaleStatefulSet scale => children.ScaleAsync(scale),
-            Step.TellSwitchOver tell => writer.PatchAsync<V1Pod>(
+            TellSwitchOver tell => writer.PatchAsync<V1Pod>(
                 tell.Pod,
                 Fields.Annotation(tell.Uid, Annotations.SwitchOver, tell.SwitchOver ? "true" : "false")
             ),

@@ -28,7 +28,7 @@ sealed class AgentClient(MemberDialer dial)
     )
     {
         var asked = pods.Where(pod =>
-                pod.Spec?.Containers?.Any(container => container.Name == AgentContainer.Name) == true
+                pod.Spec?.Containers?.Any(container => container.Name == ContainerNames.Agent) == true
                 && pod.Status is { Phase: "Running", PodIP.Length: > 0 }
             )
             .Select(pod =>
@@ -60,7 +60,7 @@ sealed class AgentClient(MemberDialer dial)
 
     /// <summary>Of the member that copies an etcd; null when nobody does, or it does not answer.</summary>
     public async Task<MigrationProgress?> EtcdCopyAsync(IReadOnlyList<V1Pod> pods, CancellationToken cancellation) =>
-        pods.FirstOrDefault(pod => MigrationContainer.StatusOf(pod) is { State.Running: not null })
+        pods.FirstOrDefault(pod => PodHealth.MigrationStatus(pod) is { State.Running: not null })
             is { Status.PodIP: { Length: > 0 } ip }
             ? (await StatusAsync(ip, AgentJson.Default.MigrationProgress, cancellation))?.Bounded()
             : null;

@@ -60,9 +60,9 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
             return null;
         var more =
             view.Spec.Issuer(TlsSide.Client).Provided is { } refs
-            && view.Given.GetValueOrDefault(refs.Member.Name) is { } members
+            && view.Tls.ExternalSecrets.GetValueOrDefault(refs.Member.Name) is { } members
                 ? OwnedSecret.Text(members, CertificateSecret.AuthorityEntry)
-                : CertificateAuthority.Read(view.Secret(CertificateNames.Authority(view.Name, TlsSide.Client)))?.Bundle;
+                : CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, TlsSide.Client)))?.Bundle;
         var authorities = $"{OwnedSecret.Text(secret!, CertificateSecret.AuthorityEntry)}\n{more}";
         var made = MemberTrust.Fingerprint(shown.Pem, key, authorities);
         var cluster = ObjectKey.Of(view.Cluster);

@@ -35,7 +35,7 @@ sealed class CertificateObserver(KubeApi api)
             view = await ListAsync(view, cancellation);
             // Other issuers' Secrets change without the operator, and it may be waiting for that.
             if (
-                view is { SecretsRefused: null, Given.Count: 0 }
+                view.Tls is { SecretsError: null, ExternalSecrets.Count: 0 }
                 && TlsSides.All.All(side => view.Spec.Issuer(side).IsSelfSigned)
             )
                 current[key] = (version, view.ObservedAt);
@@ -72,7 +72,7 @@ sealed class CertificateObserver(KubeApi api)
             response.Value!.Unreadable.FirstOrDefault(flaw => ReservedNames.Contains(view.Name, flaw.Key.Name)) is
             { } flaw
         )
-            return view with { SecretsRefused = $"Secret {flaw.Key.Name}: {flaw.Why}" };
+            return view.With(view.Tls with { SecretsError = $"Secret {flaw.Key.Name}: {flaw.Why}" });
         // They stay in memory until the next pass, and anybody may have given the label to others.
         var read = response
             .Value.Items.Where(secret => ReservedNames.Contains(view.Name, secret.Metadata.Name))
@@ -88,13 +88,14 @@ sealed class CertificateObserver(KubeApi api)
 
         var known = Known(ObjectKey.Of(view.Cluster), read);
         return await AddManagedAsync(
-            view with
-            {
-                Secrets = [.. known.Where(IsOurs)],
-                Given = known
-                    .Where(secret => !IsOurs(secret))
-                    .ToDictionary(secret => secret.Metadata.Name, StringComparer.Ordinal),
-            },
+            (view with { Secrets = [.. known.Where(IsOurs)] }).With(
+                view.Tls with
+                {
+                    ExternalSecrets = known
+                        .Where(secret => !IsOurs(secret))
+                        .ToDictionary(secret => secret.Metadata.Name, StringComparer.Ordinal),
+                }
+            ),
             cancellation
         );
     }
@@ -102,17 +103,19 @@ sealed class CertificateObserver(KubeApi api)
     /// <summary>A lack of rights lasts, and so does a Secret that is too large, or too many of them. After anything
     /// else the next pass may know better: this one ends, and status stays as it is.</summary>
     static ClusterView Refused(ClusterView view, ApiError error) =>
-        view with
-        {
-            SecretsRefused = error switch
+        view.With(
+            view.Tls with
             {
-                { Status: HttpStatusCode.Forbidden } =>
-                    $"the operator has no permission for Secrets in namespace {view.Namespace}; add the namespace to"
-                        + $" the chart's value rbac.secretNamespaces ({error})",
-                { IsUnreadable: true } => error.Detail,
-                _ => throw new HttpRequestException($"{error}"),
-            },
-        };
+                SecretsError = error switch
+                {
+                    { Status: HttpStatusCode.Forbidden } =>
+                        $"the operator has no permission for Secrets in namespace {view.Namespace}; add the namespace"
+                            + $" to the chart's value rbac.secretNamespaces ({error})",
+                    { IsUnreadable: true } => error.Detail,
+                    _ => throw new HttpRequestException($"{error}"),
+                },
+            }
+        );
 
     async Task<ClusterView> AddManagedAsync(ClusterView view, CancellationToken cancellation)
     {
@@ -125,14 +128,8 @@ sealed class CertificateObserver(KubeApi api)
             cancellation
         );
         return response.Error is { } error
-            ? view with
-            {
-                ManagedRefused = Refused(error),
-            }
-            : view with
-            {
-                Managed = response.Value!.Items,
-            };
+            ? view.With(view.Tls with { CertificatesError = Refused(error) })
+            : view.With(view.Tls with { Certificates = response.Value!.Items });
     }
 
     static (Reason, string) Refused(ApiError error) =>

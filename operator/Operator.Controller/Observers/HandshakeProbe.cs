@@ -45,7 +45,7 @@ sealed class HandshakeProbe(MemberDialer dial)
         if (!byNext)
             return ShowGiven(view, side);
         if (
-            CertificateAuthority.Read(view.Secret(CertificateNames.Authority(view.Name, side)))
+            CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, side)))
             is not { Next: { } signer } authority
         )
             return null;

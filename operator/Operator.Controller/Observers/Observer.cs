@@ -44,6 +44,7 @@ sealed class Observer(
             new ClusterView
             {
                 Cluster = cluster,
+                Features = Planner.Features,
                 ObservedAt = Seconds(time.GetUtcNow().UtcDateTime),
                 DefaultImage = defaultImage,
                 StatefulSets = caches.StatefulSets.OwnedBy(key),
@@ -54,17 +55,26 @@ sealed class Observer(
                 UnlabelledPods = await UnlabelledPodsAsync(key, cancellation),
                 Services = caches.Services.OwnedBy(key),
                 Budgets = caches.Budgets.OwnedBy(key),
-                NetworkPolicies = caches.NetworkPolicies.OwnedBy(key),
-                NetworkPolicyPeers = neighbours,
                 Platform = platform,
                 Unreadable = caches.UnreadableOf(key),
-                RestoreBackup = cluster.Spec.Bootstrap?.Restore?.Backup is { } backup
-                    ? caches.Backups.Get(new ObjectKey(key.Namespace, backup))
-                    : null,
-                Approved = approved,
-                Trial = caches.Trials.GetValueOrDefault(key),
-                VolumeAcceptedAt = caches.AcceptedVolumes.TryGetValue(key, out var accepted) ? accepted : null,
             }
+                .With(caches.Trials.GetValueOrDefault(key))
+                .With(new NetworkObservation { Policies = caches.NetworkPolicies.OwnedBy(key), Peers = neighbours })
+                .With(
+                    new BootstrapObservation
+                    {
+                        SourceBackup = cluster.Spec.Bootstrap?.Restore?.Backup is { } backup
+                            ? caches.Backups.Get(new ObjectKey(key.Namespace, backup))
+                            : null,
+                    }
+                )
+                .With(
+                    new RestoreObservation
+                    {
+                        Approved = approved,
+                        VolumeAcceptedAt = caches.AcceptedVolumes.TryGetValue(key, out var accepted) ? accepted : null,
+                    }
+                )
         );
         // What follows asks for what that spec names.
         cluster = view.Cluster;
@@ -91,30 +101,24 @@ sealed class Observer(
                     : [],
             Dissenting = dissenting,
         };
-        return heard with
+        heard = heard with
         {
             WarningEvents = await warnings.OfAsync(view, cancellation),
-            Homes = await homes.OfAsync(view, cancellation),
-            Auth = passwords is null
-                ? null
-                : await authentication.ViewAsync(
-                    heard,
-                    passwords,
-                    [
-                        .. voters
-                            .Concat(responses.Where(response => response.Refusal is not null))
-                            .Select(response => (response.Name, response.Address)),
-                    ],
-                    cancellation
-                ),
-            Handshakes = await handshakes.ProbeAsync(view, cancellation),
-            EtcdCopy = view.Formed ? null : await agents.EtcdCopyAsync(pods, cancellation),
-            Agents = await agents.AllAsync(
-                key,
-                [.. pods.Where(pod => !view.IsRetired(MemberName.OfPod(key.Name, pod.Metadata.Name)))],
-                cancellation
-            ),
+            VolumeNodes = await homes.OfAsync(view, cancellation),
         };
+        var responding = voters
+            .Concat(responses.Where(response => response.Refusal is not null))
+            .Select(response => (response.Name, response.Address));
+        var current = pods.Where(pod => !view.IsRetired(MemberName.OfPod(key.Name, pod.Metadata.Name)));
+        return heard
+            .With(
+                passwords is null
+                    ? null
+                    : await authentication.ViewAsync(heard, passwords, [.. responding], cancellation)
+            )
+            .With(view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) })
+            .With(view.Formed ? null : await agents.EtcdCopyAsync(pods, cancellation))
+            .With(view.Backup with { Agents = await agents.AllAsync(key, [.. current], cancellation) });
     }
 
     /// <summary>Whether a new cluster begins empty is decided by the volumes that are there, and a watch may lag. Nor

@@ -17,27 +17,20 @@ sealed class PodMonitorObserver(KubeApi api)
             fields: null,
             cancellation
         );
-        return response.Error is { } error
-            ? view with
-            {
-                MonitorRefused = error.Status switch
-                {
-                    HttpStatusCode.NotFound =>
-                        "PodMonitor is not known to this Kubernetes: install the Prometheus operator, or set"
-                            + " spec.monitoring.mode to None",
-                    HttpStatusCode.Forbidden =>
-                        "the operator may not make PodMonitors; set the chart's value rbac.podMonitors to"
-                            + $" true: {error.Detail}",
-                    _ => $"the PodMonitor cannot be read: {error}",
-                },
-            }
-            : view with
-            {
-                // One that has lost its owner gets it back when it is applied.
-                Monitor = response.Value!.Items.FirstOrDefault(item =>
-                    item.Metadata.Name == Names.Monitor(view.Name)
-                    && (view.Owns(item) || RetainedData.IsOrphan(view, item))
-                ),
-            };
+        // One that has lost its owner gets it back when it is applied.
+        var own = response.Value?.Items.FirstOrDefault(item =>
+            item.Metadata.Name == Names.Monitor(view.Name) && (view.Owns(item) || RetainedData.IsOrphan(view, item))
+        );
+        var error = response.Error switch
+        {
+            null => null,
+            { Status: HttpStatusCode.NotFound } =>
+                "PodMonitor is not known to this Kubernetes: install the Prometheus operator, or set"
+                    + " spec.monitoring.mode to None",
+            { Status: HttpStatusCode.Forbidden } denied =>
+                $"the operator may not make PodMonitors; set the chart's value rbac.podMonitors to true: {denied.Detail}",
+            var other => $"the PodMonitor cannot be read: {other}",
+        };
+        return view.With(new MonitoringObservation { PodMonitor = own, ReadError = error });
     }
 }

@@ -16,7 +16,7 @@ sealed class ReferencedSecretObserver(KubeApi api)
     public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
     {
         if (view.Formed)
-            return view with { IsBackupKeyGone = await IsKeyGoneAsync(view, cancellation) };
+            return view.With(view.Backup with { IsKeyMissing = await IsKeyGoneAsync(view, cancellation) });
         var there = new Dictionary<string, V1Secret>(StringComparer.Ordinal);
         foreach (var name in ReferencedSecrets.Of(view.Spec))
         {
@@ -28,13 +28,15 @@ sealed class ReferencedSecretObserver(KubeApi api)
         }
 
         var restored = (view.Status.Restore ?? view.Spec.Bootstrap?.Restore)?.EncryptionKeySecret;
-        return view with
-        {
-            BackupSecrets = view.Spec.Backup is { } backup
-                ? ReferencedSecrets.OfBackup(backup, view.Namespace, there, restored)
-                : [],
-            PullSecret = ReferencedSecrets.OfImages(view.Spec, view.Namespace, there),
-        };
+        return view.With(
+            view.Backup with
+            {
+                SecretErrors = view.Spec.Backup is { } backup
+                    ? ReferencedSecrets.OfBackup(backup, view.Namespace, there, restored)
+                    : [],
+                PullSecretError = ReferencedSecrets.OfImages(view.Spec, view.Namespace, there),
+            }
+        );
     }
 
     public void Forget(ObjectKey cluster) => keys.TryRemove(cluster, out _);

@@ -31,6 +31,8 @@ public sealed record AuthObservation
     /// <summary>Nobody lets it in with any password that it has, and not only because nobody answers.</summary>
     public bool Refused { get; init; }
 
+    public bool IsLockedOut => this is { Enabled: true, LoggedInAs: LoginUser.None, Refused: true };
+
     /// <summary>Uid of the operator's own Secret; null when it does not exist.</summary>
     public string? LoginSecretUid { get; init; }
 
@@ -62,7 +64,7 @@ public sealed record AuthObservation
     /// </remarks>
     public static AuthObservation Of(ClusterView view, IReadOnlyDictionary<MemberName, bool> said)
     {
-        var diagnosis = Diagnosis.Of(view);
+        var diagnosis = Diagnosis.Of(view, invalidSpec: null, template: null);
         // The first member is on its way in until the cluster has formed.
         var asked = (view.Formed ? MemberListAgreement.Asked(diagnosis) : diagnosis.Members)
             .Select(member => member.Name)
@@ -101,4 +103,13 @@ public sealed record AgentAccess
 
     /// <summary>As status says it once it was given.</summary>
     public string Wanted => $"{SystemUser.BackupRole}@{SecretUid}";
+}
+
+public static class AuthView
+{
+    extension(ClusterView view)
+    {
+        /// <summary>Null if the operator does not manage authentication.</summary>
+        public AuthObservation? Auth => view.Observed<AuthObservation>();
+    }
 }

@@ -11,8 +11,8 @@ static class AuthReadyCondition
             return null;
         if (diagnosis.InvalidSpec is { } invalid)
             return new ConditionValue("Unknown", Reason.InvalidSpec, invalid);
-        if (AuthRules.Keep(diagnosis) is Decision.Halt { Reason: Reason.LockedOut } locked)
-            return new ConditionValue("False", locked.Reason, locked.Message);
+        if (auth.IsLockedOut)
+            return new ConditionValue("False", Reason.LockedOut, AuthRules.Locked(view, auth));
         if (AuthRules.Unusable(view, auth) is { } unusable)
             return new ConditionValue("False", unusable.Reason, unusable.Message);
         if (view.Formed && Disagreement(auth) is { } disagreement)

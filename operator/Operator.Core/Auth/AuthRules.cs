@@ -5,16 +5,16 @@ static class AuthRules
 {
     /// <summary>Members need the operator's Secret to start (<see cref="MemberAuth"/>), so it precedes them. Before
     /// that, status records that the operator manages authentication.</summary>
-    public static Decision Prepare(Diagnosis diagnosis) =>
+    public static Decision? Prepare(Diagnosis diagnosis) =>
         diagnosis.View switch
         {
-            { Spec.WantsAuth: false } or { Auth: null } => Decision.NothingToDo,
+            { Spec.WantsAuth: false } or { Auth: null } => null,
             { Auth.LoginSecretUnread: { } error } view => view.Formed
-                ? Decision.NothingToDo
+                ? null
                 : new Decision.Halt(Reason.LoginSecretUnreadable, Unread(view, error)),
-            { Status.Auth: null } => new Decision.Act(new Step.TakeAuth()),
-            { Auth.LoginSecretUid: null } => new Decision.Act(new Step.CreateLogin(SystemUser.Operator)),
-            _ => Decision.NothingToDo,
+            { Status.Auth: null } => new TakeAuth(),
+            { Auth.LoginSecretUid: null } => new CreateLogin(SystemUser.Operator),
+            _ => null,
         };
 
     /// <summary>
@@ -29,20 +29,18 @@ static class AuthRules
     /// Off again, once no member requires it: turned off, the operator's users and Secrets deleted, and the
     /// note in status last.
     /// </summary>
-    public static Decision Keep(Diagnosis diagnosis)
+    public static Decision? Keep(Diagnosis diagnosis)
     {
         if (diagnosis.View.Auth is not { } auth)
-            return Decision.NothingToDo;
+            return null;
         if (auth is { Enabled: true, LoggedInAs: LoginUser.None })
-            return auth.Refused
-                ? new Decision.Halt(Reason.LockedOut, Locked(diagnosis.View, auth))
-                : Decision.NothingToDo;
+            return auth.IsLockedOut ? new Decision.Halt(Reason.LockedOut, Locked(diagnosis.View, auth)) : null;
         // Before root's Secret is checked: if all Secrets were deleted, only the current session can set the passwords.
         if (
             diagnosis.View.Spec.WantsAuth
             && auth is { LoggedInAs: LoginUser.Operator, IsLoginSecretNew: true, LoginSecretUid: not null }
         )
-            return new Decision.Act(new Step.RenewLogin());
+            return new RenewLogin();
         if (Unusable(diagnosis.View, auth) is { } decline)
             return decline;
         return diagnosis.View.Spec.WantsAuth ? TurnOn(diagnosis.View, auth) : TurnOff(diagnosis.View, auth);
@@ -68,29 +66,27 @@ static class AuthRules
     static string Unread(ClusterView view, string error) =>
         $"the operator cannot read its own Secret {SystemUser.Operator.SecretOf(view.Name)}: {error}";
 
-    static Decision TurnOn(ClusterView view, AuthObservation auth)
+    static Decision? TurnOn(ClusterView view, AuthObservation auth)
     {
         if (auth.Enabled is not { } enabled || auth.LoginSecretUid is null)
-            return Decision.NothingToDo;
+            return null;
         if (!enabled)
-            return new Decision.Act(new Step.EnableAuth());
+            return new EnableAuth();
         if (auth.LoggedInAs == LoginUser.Root)
-            return new Decision.Act(new Step.RestoreLogin());
+            return new RestoreLogin();
         if (auth.ClientUserLacksRole)
-            return new Decision.Act(new Step.GiveClientRole());
+            return new GiveClientRole();
         var version = auth.Root!.Version!;
         if (view.Status.Auth?.RootSecretVersion != version && auth.RootHasPassword is { } has)
-            return new Decision.Act(has ? new Step.LatchRootPassword(version) : new Step.SetRootPassword());
+            return has ? new LatchRootPassword(version) : new SetRootPassword();
         return KeepAgents(view, auth.Agents);
     }
 
     /// <summary>Their Secret first, then the user with its password and role, then a note in status.</summary>
-    static Decision KeepAgents(ClusterView view, AgentAccess agents)
+    static Decision? KeepAgents(ClusterView view, AgentAccess agents)
     {
         if (view.Spec.Backup is null)
-            return agents.SecretUid is { } unused
-                ? new Decision.Act(new Step.DeleteLogin(SystemUser.Agents, unused))
-                : Decision.NothingToDo;
+            return agents.SecretUid is { } unused ? new DeleteLogin(SystemUser.Agents, unused) : null;
         if (agents.SecretUnread is { } error)
             return new Decision.Decline(
                 Reason.AgentLoginUnreadable,
@@ -98,14 +94,14 @@ static class AuthRules
                     + $" agents log in: {error}"
             );
         if (agents.SecretUid is null)
-            return new Decision.Act(new Step.CreateLogin(SystemUser.Agents));
+            return new CreateLogin(SystemUser.Agents);
         if (RoleUnknown(agents) is { } unknown)
             return unknown;
         return agents.Given switch
         {
-            false => new Decision.Act(new Step.GiveAgentsRole()),
-            true => new Decision.Act(new Step.LatchAgents(agents.Wanted)),
-            null => Decision.NothingToDo,
+            false => new GiveAgentsRole(),
+            true => new LatchAgents(agents.Wanted),
+            null => null,
         };
     }
 
@@ -121,22 +117,18 @@ static class AuthRules
             )
             : null;
 
-    static Decision TurnOff(ClusterView view, AuthObservation auth) =>
+    static Decision? TurnOff(ClusterView view, AuthObservation auth) =>
         auth.Enabled switch
         {
-            null => Decision.NothingToDo,
-            _ when view.MemberPodSpecs.Any(MemberAuth.IsRequired) => Decision.NothingToDo,
-            true => new Decision.Act(new Step.DisableAuth()),
-            false when auth.Agents.SecretUid is { } uid => new Decision.Act(
-                new Step.DeleteLogin(SystemUser.Agents, uid)
-            ),
-            false when auth.LoginSecretUid is { } uid => new Decision.Act(
-                new Step.DeleteLogin(SystemUser.Operator, uid)
-            ),
-            false => new Decision.Act(new Step.ReleaseAuth()),
+            null => null,
+            _ when view.MemberPodSpecs.Any(MemberAuth.IsRequired) => null,
+            true => new DisableAuth(),
+            false when auth.Agents.SecretUid is { } uid => new DeleteLogin(SystemUser.Agents, uid),
+            false when auth.LoginSecretUid is { } uid => new DeleteLogin(SystemUser.Operator, uid),
+            false => new ReleaseAuth(),
         };
 
-    static string Locked(ClusterView view, AuthObservation auth)
+    public static string Locked(ClusterView view, AuthObservation auth)
     {
         var cure = view.Spec.Auth?.RootSecret is { } secret
             ? $"put root's present password under the key {secret.Key} of Secret {secret.Name}"

@@ -8,22 +8,23 @@ public static class MemberAuth
 {
     public const string Flag = "--require-auth";
 
-    internal static IEnumerable<string> Arguments(StoreClusterSpec spec) => spec.WantsAuth ? [Flag] : [];
-
-    /// <summary>Not optional: a member that started without it could never have authentication enabled.</summary>
-    internal static IEnumerable<V1EnvVar> Variables(StoreCluster cluster)
+    internal static void AddTo(PodBuilder pod)
     {
+        if (!pod.Cluster.Spec.WantsAuth)
+            return;
+        pod.Store.Args.Add(Flag);
+        // Not optional: a member that started without it could never have authentication enabled.
         var secret = new V1SecretKeySelector
         {
-            Name = SystemUser.Operator.SecretOf(cluster.Metadata.Name),
+            Name = SystemUser.Operator.SecretOf(pod.Cluster.Metadata.Name),
             Key = SystemUser.SetupKey,
         };
-        if (cluster.Spec.WantsAuth)
-            yield return new V1EnvVar
-            {
-                Name = "STORE_AUTH_SETUP_PASSWORD",
-                ValueFrom = new() { SecretKeyRef = secret },
-            };
+        var password = new V1EnvVar
+        {
+            Name = "STORE_AUTH_SETUP_PASSWORD",
+            ValueFrom = new() { SecretKeyRef = secret },
+        };
+        pod.Store.Env = [.. pod.Store.Env ?? [], password];
     }
 
     /// <summary>Null while the operator's Secret does not exist.</summary>

@@ -24,20 +24,20 @@ public sealed record SystemUser
     /// The operator's own, with the role root: root's password can be changed by anybody, lost or forgotten, and
     /// members are still looked after.
     /// </summary>
-    public static readonly SystemUser Operator = new("store-operator", "operator-login");
+    public static readonly SystemUser Operator = new("store-operator", SecretNames.OperatorLogin);
 
     /// <summary>The backup agents'.</summary>
-    public static readonly SystemUser Agents = new("store-agent", "agent-login");
+    public static readonly SystemUser Agents = new("store-agent", SecretNames.AgentLogin);
 
     public static readonly IReadOnlyList<SystemUser> All = [Operator, Agents];
 
-    readonly string suffix;
+    readonly Func<string, string> secretOf;
 
-    SystemUser(string user, string suffix) => (User, this.suffix) = (user, suffix);
+    SystemUser(string user, Func<string, string> secretOf) => (User, this.secretOf) = (user, secretOf);
 
     public string User { get; }
 
-    public string SecretOf(string cluster) => $"{cluster}-{suffix}";
+    public string SecretOf(string cluster) => secretOf(cluster);
 
     public V1Secret Build(StoreCluster cluster, string password)
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using k8s.Models;
 
 namespace Operator.Core;
@@ -7,97 +6,61 @@ namespace Operator.Core;
 /// readiness of its own: a member serves whatever becomes of its backups.</summary>
 public static class AgentContainer
 {
-    public const string Name = "backup-agent";
-
     const string Pod = "POD_NAME",
         Login = "backup-login",
         LoginFolder = "/etc/store/backup-login";
 
     /// <summary>The volume in which backups are prepared. It is an emptyDir although kubectl drain then needs a flag:
     /// on the data volume, up to four times the size of the store could fill the member's disk.</summary>
-    internal const string Scratch = "backup-scratch";
+    const string Scratch = "backup-scratch";
 
-    /// <summary>Null without spec.backup.</summary>
-    internal static V1Container? Build(StoreCluster cluster, string image)
+    internal static void AddTo(PodBuilder pod)
     {
+        var cluster = pod.Cluster;
         if (cluster.Spec.Backup is not { } backup)
-            return null;
-        var mounts = MountsOf(backup);
-        return new V1Container
-        {
-            Name = Name,
-            Image = image,
-            ImagePullPolicy = cluster.Spec.ImagePullPolicy,
-            Command = ["/app/store", "agent"],
-            Args =
-            [
-                $"--location={mounts.Location}",
-                .. mounts.Arguments(),
-                .. Schedule(backup),
-                .. Member(cluster),
-                "--scratch-dir=/scratch",
-                string.Create(CultureInfo.InvariantCulture, $"--scratch-limit={ScratchBytes(cluster.Spec)}"),
-                $"--listen-metrics-urls=http://0.0.0.0:{Ports.Agent}",
-                $"--listen-control-urls=https://0.0.0.0:{Ports.AgentControl}",
-            ],
-            // Its member by the name that certificates have, written so that all members have the same template.
-            Env = [FieldVariable.Of(Pod, "metadata.name")],
-            TerminationMessagePolicy = "FallbackToLogsOnError",
-            Ports = [Ports.OfContainer("backup", Ports.Agent), Ports.OfContainer("backup-control", Ports.AgentControl)],
-            Resources = ContainerResources.Agent(cluster.Spec),
-            LivenessProbe = new V1Probe
-            {
-                HttpGet = new V1HTTPGetAction
-                {
-                    Path = "/health",
-                    Port = "backup",
-                    Scheme = "HTTP",
-                },
-                InitialDelaySeconds = 10,
-                PeriodSeconds = 10,
-                FailureThreshold = 6,
-                TimeoutSeconds = 5,
-            },
-            SecurityContext = MemberStatefulSet.Restricted(),
-            VolumeMounts =
-            [
-                new V1VolumeMount { Name = Scratch, MountPath = "/scratch" },
-                .. mounts.Mounts(),
-                .. cluster.Spec.WantsAuth
-                    ?
-                    [
-                        new V1VolumeMount
-                        {
-                            Name = Login,
-                            MountPath = LoginFolder,
-                            ReadOnlyProperty = true,
-                        },
-                    ]
-                    : Array.Empty<V1VolumeMount>(),
-                MemberTls.Mount(TlsSide.Client),
-            ],
-        };
-    }
-
-    internal static IEnumerable<V1Volume> Volumes(StoreCluster cluster)
-    {
-        if (cluster.Spec.Backup is not { } backup)
-            yield break;
-        yield return new V1Volume
-        {
-            Name = Scratch,
-            // The agent keeps to half of it by itself, and a backup that needs more fails. Beyond this the kubelet ends
-            // the pod, and the member with it.
-            EmptyDir = new V1EmptyDirVolumeSource
-            {
-                SizeLimit = new((2 * ScratchBytes(cluster.Spec)).ToString(CultureInfo.InvariantCulture)),
-            },
-        };
-        foreach (var volume in MountsOf(backup).Volumes())
-            yield return volume;
-        // It comes once authentication is on, and is waited for.
+            return;
+        var (mounts, scratchBytes) = (MountsOf(backup), ScratchBytes(cluster.Spec));
+        var agent = pod.NewContainer(ContainerNames.Agent, "agent");
+        agent.Args =
+        [
+            $"--location={mounts.Location}",
+            .. mounts.Arguments(),
+            .. Schedule(backup),
+            .. Member(cluster),
+            "--scratch-dir=/scratch",
+            $"--scratch-limit={scratchBytes}",
+            $"--listen-metrics-urls=http://0.0.0.0:{Ports.Agent}",
+            $"--listen-control-urls=https://0.0.0.0:{Ports.AgentControl}",
+        ];
+        // The member's host name is built from this variable, so that all members have the same template.
+        agent.Env = [FieldVariable.Of(Pod, "metadata.name")];
+        agent.Ports =
+        [
+            Ports.OfContainer("backup", Ports.Agent),
+            Ports.OfContainer("backup-control", Ports.AgentControl),
+        ];
+        agent.Resources = ContainerResources.Agent(cluster.Spec);
+        agent.LivenessProbe = MemberStatefulSet.Probe(
+            "/health",
+            delaySeconds: 10,
+            periodSeconds: 10,
+            failureThreshold: 6,
+            port: "backup"
+        );
+        agent.VolumeMounts = [new V1VolumeMount { Name = Scratch, MountPath = "/scratch" }, .. mounts.Mounts()];
+        // The agent uses at most half of the limit. Beyond the limit the kubelet evicts the pod, and so the member.
+        var scratch = new V1EmptyDirVolumeSource { SizeLimit = new($"{2 * scratchBytes}") };
+        pod.AddVolumes([new V1Volume { Name = Scratch, EmptyDir = scratch }, .. mounts.Volumes()]);
         if (cluster.Spec.WantsAuth)
-            yield return BackupMounts.Secret(Login, SystemUser.Agents.SecretOf(cluster.Metadata.Name), SystemUser.Key);
+        {
+            // The Secret appears once authentication is enabled, and the agent waits for it.
+            pod.AddVolumes(BackupMounts.Secret(Login, SystemUser.Agents.SecretOf(cluster.Name()), SystemUser.Key));
+            agent.VolumeMounts.Add(PodVolumes.ReadOnly(Login, LoginFolder));
+        }
+
+        agent.VolumeMounts.Add(MemberTls.Mount(TlsSide.Client));
+        pod.Spec.Containers.Add(agent);
+        pod.Annotations["cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"] = Scratch;
     }
 
     /// <summary>
@@ -108,7 +71,7 @@ public static class AgentContainer
     {
         const string flag = "--location=";
         var location = pod
-            .Spec?.Containers?.FirstOrDefault(container => container.Name == Name)
+            .Spec?.Containers?.FirstOrDefault(container => container.Name == ContainerNames.Agent)
             ?.Args?.FirstOrDefault(argument => argument.StartsWith(flag, StringComparison.Ordinal))
             ?[flag.Length..];
         // A bucket without a prefix.
@@ -128,7 +91,7 @@ public static class AgentContainer
 
     /// <summary>What an agent said, for people.</summary>
     internal static string Words(BackupSpec backup, AgentFailure failure) =>
-        BackupMounts.NameSecrets(failure.Message, MountsOf(backup).Mounts(), MountsOf(backup).Volumes());
+        PodVolumes.NameSecrets(failure.Message, MountsOf(backup).Mounts(), MountsOf(backup).Volumes());
 
     static BackupMounts MountsOf(BackupSpec backup) => new("backup", backup.Target, backup.EncryptionKeySecret);
 

@@ -66,28 +66,13 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
     public IEnumerable<V1VolumeMount> Mounts()
     {
         if (Credentials is not null)
-            yield return new V1VolumeMount
-            {
-                Name = $"{Name}-credentials",
-                MountPath = CredentialsFolder,
-                ReadOnlyProperty = true,
-            };
+            yield return PodVolumes.ReadOnly($"{Name}-credentials", CredentialsFolder);
         if (Target.S3?.Authority is not null)
-            yield return new V1VolumeMount
-            {
-                Name = $"{Name}-authority",
-                MountPath = $"{Folder}/authority",
-                ReadOnlyProperty = true,
-            };
+            yield return PodVolumes.ReadOnly($"{Name}-authority", $"{Folder}/authority");
         if (Target.Volume is not null)
             yield return new V1VolumeMount { Name = $"{Name}-volume", MountPath = $"{Folder}/volume" };
         if (Key is not null)
-            yield return new V1VolumeMount
-            {
-                Name = $"{Name}-key",
-                MountPath = $"{Folder}/key",
-                ReadOnlyProperty = true,
-            };
+            yield return PodVolumes.ReadOnly($"{Name}-key", $"{Folder}/key");
     }
 
     public IEnumerable<V1Volume> Volumes()
@@ -112,30 +97,6 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
 
     string Folder => $"/etc/store/{Name}";
 
-    /// <summary>A container knows Secrets by their files alone, and people by their names.</summary>
-    internal static string NameSecrets(string message, IEnumerable<V1VolumeMount> mounts, IEnumerable<V1Volume> volumes)
-    {
-        var secrets =
-            from mount in mounts
-            join volume in volumes on mount.Name equals volume.Name
-            where volume.Secret is not null
-            select (Folder: $"{mount.MountPath}/", Name: volume.Secret.SecretName);
-        return secrets.Aggregate(message, (text, secret) =>
-            text.Replace(secret.Folder, $"Secret {secret.Name}, key ", StringComparison.Ordinal)
-        );
-    }
-
-    /// <summary>0440: for the pod's group, which is the store's.</summary>
     internal static V1Volume Secret(string volume, string secret, params IEnumerable<string> entries) =>
-        new()
-        {
-            Name = volume,
-            Secret = new V1SecretVolumeSource
-            {
-                SecretName = secret,
-                Items = [.. entries.Select(entry => new V1KeyToPath { Key = entry, Path = entry })],
-                DefaultMode = 288,
-                Optional = true,
-            },
-        };
+        PodVolumes.Secret(volume, secret, entries, optional: true);
 }

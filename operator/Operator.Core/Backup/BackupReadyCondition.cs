@@ -14,16 +14,18 @@ static class BackupReadyCondition
         if (view.Spec.Suspend)
             return new ConditionValue("Unknown", Reason.Suspended, "nothing is written, and no backup is taken");
         if (!view.Formed)
-            return view.BackupSecrets is [var first, ..] flaws
+            return view.Backup.SecretErrors is [var first, ..] flaws
                 ? new ConditionValue(
                     "False",
                     first.Reason,
                     SpecValidation.Together(flaws.Select(flaw => flaw.Message))!
                 )
                 : new ConditionValue("Unknown", Reason.Bootstrapping, "the cluster has not formed yet");
-        var (rpo, heard) = (TimeSpan.FromSeconds(backup.RecoveryPointSeconds), view.Agents.Count > 0);
+        var (rpo, heard) = (TimeSpan.FromSeconds(backup.RecoveryPointSeconds), view.Backup.Agents.Count > 0);
         // What was backed up stays so when nobody answers; only that it goes on is not known.
-        var until = heard ? view.Agents.Authority()!.RecoverableTo?.UtcDateTime : view.Status.Backup?.RecoverableUntil;
+        var until = heard
+            ? view.Backup.Agents.Authority()!.RecoverableTo?.UtcDateTime
+            : view.Status.Backup?.RecoverableUntil;
         if (until is not null && LostKey(view, backup) is { } lost)
             return lost;
         if (Unfit(view, until) is { } unfit)
@@ -63,7 +65,7 @@ static class BackupReadyCondition
 
     /// <summary>Agents go on with the key that they have read, and do not miss its Secret until they restart.</summary>
     static ConditionValue? LostKey(ClusterView view, BackupSpec backup) =>
-        view.IsBackupKeyGone && backup.EncryptionKeySecret is { } key
+        view.Backup.IsKeyMissing && backup.EncryptionKeySecret is { } key
             ? new ConditionValue(
                 "False",
                 Reason.SecretMissing,
@@ -82,15 +84,15 @@ static class BackupReadyCondition
     /// </summary>
     static AgentFailure? Unfit(ClusterView view, DateTime? until) =>
         until is not null
-        && view.Agents.Count > 0
-        && view.Agents.Values.All(agent =>
+        && view.Backup.Agents.Count > 0
+        && view.Backup.Agents.Values.All(agent =>
             agent.LastFailure is { Reason: Reason.BackupMisconfigured } failure && failure.At.UtcDateTime > until
         )
-            ? view.Agents.LastFailure()
+            ? view.Backup.Agents.LastFailure()
             : null;
 
     static ConditionValue Nothing(ClusterView view) =>
-        view.Agents.LastFailure() is { } failure
+        view.Backup.Agents.LastFailure() is { } failure
             ? new ConditionValue(
                 "False",
                 failure.Reason,
@@ -105,7 +107,7 @@ static class BackupReadyCondition
             + $" ({backup.RecoveryPointSeconds}) ago";
         if (!heard)
             return new ConditionValue("False", Reason.BackupAgentUnreachable, $"{behind}, and no backup agent answers");
-        return view.Agents.LastFailure() is { } failure && failure.At.UtcDateTime > until
+        return view.Backup.Agents.LastFailure() is { } failure && failure.At.UtcDateTime > until
             ? new ConditionValue("False", failure.Reason, $"{behind}: {AgentContainer.Words(backup, failure)}")
             : new ConditionValue("False", Reason.BackupBehind, behind);
     }
@@ -114,7 +116,7 @@ static class BackupReadyCondition
     /// drill passed since is no proof: somebody may have taken that agent over.</summary>
     static DrillStatus? FailedDrill(ClusterView view)
     {
-        var full = view.Agents.Witness()?.LastFull?.Time.UtcDateTime;
+        var full = view.Backup.Agents.Witness()?.LastFull?.Time.UtcDateTime;
         DrillStatus?[] drills = [.. BackupReport.Drills(view), BackupReport.Drill(view)];
         return drills
             .OfType<DrillStatus>()

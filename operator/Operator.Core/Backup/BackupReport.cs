@@ -11,9 +11,9 @@ static class BackupReport
         if (view.Spec.Backup is not { } backup)
             return null;
         var before = view.Status.Backup;
-        if (view.Agents.Authority() is not { } known)
+        if (view.Backup.Agents.Authority() is not { } known)
             return before;
-        var (drill, witness) = (Drill(view), view.Agents.Witness()!);
+        var (drill, witness) = (Drill(view), view.Backup.Agents.Witness()!);
         var until = view.IsAhead(known.RecoverableTo?.UtcDateTime) ? null : known.RecoverableTo;
         var fresh = new BackupStatus
         {
@@ -57,7 +57,7 @@ static class BackupReport
     /// <summary>The last one of each agent that tells of any.</summary>
     public static IEnumerable<DrillStatus> Drills(ClusterView view) =>
         view
-            .Agents.ByNumber()
+            .Backup.Agents.ByNumber()
             .Select(pair => pair.Value.LastDrill)
             .OfType<AgentDrill>()
             .Where(drill => !view.IsAhead(drill.At.UtcDateTime))

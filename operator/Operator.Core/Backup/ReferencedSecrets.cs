@@ -173,4 +173,16 @@ public static class ReferencedSecrets
             || (text.Length == 2 * KeyBytes && text.All(char.IsAsciiHexDigit))
             || (Convert.TryFromBase64String(text, new byte[KeyBytes], out var count) && count == KeyBytes);
     }
+
+    /// <summary>Nothing waits for them: members serve without backups, and an image may be public or there.</summary>
+    internal static Decision? Check(Diagnosis diagnosis)
+    {
+        var flaws = diagnosis
+            .View.Backup.SecretErrors.Append(diagnosis.View.Backup.PullSecretError)
+            .OfType<SecretError>()
+            .ToList();
+        return flaws.Count == 0
+            ? null
+            : new Decision.Decline(flaws[0].Reason, SpecValidation.Together(flaws.Select(flaw => flaw.Message))!);
+    }
 }

@@ -271,7 +271,7 @@ public sealed record ScheduleRun(
     static bool Ended(StoreBackup backup) => backup.Status is { Ended: true };
 
     /// <summary>An error in the schedule that CEL cannot detect; null if there is none.</summary>
-    public static string? Mistake(StoreBackupSchedule schedule) =>
+    public static string? SpecError(StoreBackupSchedule schedule) =>
         Wrong(schedule, CronTimes.ZoneOf(schedule.Spec.TimeZone), out _)?.Message;
 
     static ConditionValue? Wrong(StoreBackupSchedule schedule, TimeZoneInfo? zone, out CronTimes? times)

@@ -9,11 +9,11 @@ static class BootstrapRules
     /// StatefulSets carry it too: a StoreCluster whose status was lost (restored from a backup of Kubernetes objects,
     /// say) finds its name again instead of becoming another cluster. Where only volumes are left, they tell it
     /// (<see cref="RetainedData"/>).</summary>
-    public static Decision MintToken(Diagnosis diagnosis)
+    public static Decision? MintToken(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Status.ClusterToken is not null)
-            return Decision.NothingToDo;
+            return null;
         var begun = RetainedData.OfStatefulSets(view);
         if (begun is null && (Unlabelled(view) ?? Misnamed(view)) is { } unseen)
             return unseen;
@@ -26,18 +26,14 @@ static class BootstrapRules
         var source = RestoreSource.Of(view);
         if (source is RestoreSource.Awaited awaited && !HasBegun(diagnosis, begun?.Token))
             return new Decision.Halt(awaited.Reason, awaited.Message);
-        return new Decision.Act(
-            new Step.MintToken(begun?.Token)
-            {
-                // Above all that is there, so that this is the one which an applied StoreCluster goes on with next
-                // time.
-                Epoch = left.Count > 0 ? left.Max(data => data.Mark.Epoch) + 1 : begun?.Epoch,
-                Bootstrap = BootstrapLatch.Latch(view.Spec),
-                Restore = view.Spec.Bootstrap?.Restore?.Backup is null
-                    ? null
-                    : (source as RestoreSource.Found)?.Restore,
-            }
-        );
+        return new MintToken(begun?.Token)
+        {
+            // Above all that is there, so that this is the one which an applied StoreCluster goes on with next
+            // time.
+            Epoch = left.Count > 0 ? left.Max(data => data.Mark.Epoch) + 1 : begun?.Epoch,
+            Bootstrap = BootstrapLatch.Latch(view.Spec),
+            Restore = view.Spec.Bootstrap?.Restore?.Backup is null ? null : (source as RestoreSource.Found)?.Restore,
+        };
     }
 
     /// <summary>Somebody asked to begin with something else: with a backup or an etcd that this data did not begin
@@ -119,7 +115,7 @@ static class BootstrapRules
                 .Where(claim =>
                     claim.Metadata.DeletionTimestamp is null
                     && !view.IsOthers(claim)
-                    && !VolumeRules.IsUnbound(claim)
+                    && !ClaimState.IsUnbound(claim)
                     && MemberName.OfClaim(view.Name, claim.Metadata.Name) is not null
                 )
                 .Select(claim => claim.Metadata)
@@ -144,7 +140,7 @@ static class BootstrapRules
         );
     }
 
-    static Decision Continue(ClusterView view, RetainedData kept, IReadOnlyList<RetainedData> left)
+    static Decision? Continue(ClusterView view, RetainedData kept, IReadOnlyList<RetainedData> left)
     {
         // It took etcd's place once, perhaps for a trial, and etcd has gone on since.
         if (kept.Formed && view.Spec.Bootstrap?.Etcd is { SwitchOver: false })
@@ -159,14 +155,11 @@ static class BootstrapRules
         // time, also when it does not name that data any more.
         var aside = left.Where(data => data.Formed && data.Mark.Token != kept.Mark.Token);
         var epoch = aside.Select(data => data.Mark.Epoch + 1).Append(kept.Mark.Epoch).Max();
-        return new Decision.Act(
-            new Step.MintToken(kept.Mark.Token)
-            {
-                Epoch = epoch > 1 ? epoch : null,
-                Bootstrap = kept.Mark.Bootstrap,
-                Kept = kept,
-            }
-        );
+        return new MintToken(kept.Mark.Token, kept)
+        {
+            Epoch = epoch > 1 ? epoch : null,
+            Bootstrap = kept.Mark.Bootstrap,
+        };
     }
 
     /// <summary>How to begin beside kept volumes. Those of a cluster that has not formed do not say its id, so no field
@@ -190,20 +183,20 @@ static class BootstrapRules
     ///   2. the StatefulSets of the former are collected, and its pods have half a minute to end, in which they answer;
     ///   3. were their store taken for this one, its members would be made again, on volumes that may be gone as
     ///      well.</remarks>
-    public static Decision Form(Diagnosis diagnosis)
+    public static Decision? Form(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Formed)
             // The volumes from which it was taken up may not have told its id.
             return view is { Status.ClusterId: null, Membership: { } formed }
-                ? new Decision.Act(new Step.LatchFormed(formed.ClusterId))
-                : Decision.NothingToDo;
+                ? new LatchFormed(formed.ClusterId)
+                : null;
         if (view.Membership is { } membership)
         {
             return diagnosis.Members.Any(member =>
                 member.Set is not null && member.Report?.ClusterId == membership.ClusterId
             )
-                ? new Decision.Act(new Step.LatchFormed(membership.ClusterId))
+                ? new LatchFormed(membership.ClusterId)
                 : new Decision.Halt(
                     Reason.PodTerminating,
                     "pods of an earlier StoreCluster of this name still answer; they are waited for until they"
@@ -216,7 +209,7 @@ static class BootstrapRules
             RetainedData.Of(view).FirstOrDefault(data => data.Formed && data.Mark.Token == view.Status.ClusterToken) is
             { } kept
         )
-            return new Decision.Act(new Step.TakeUp(kept));
+            return new TakeUp(kept);
         if (diagnosis.Members.Any(HasJoined))
             return new Decision.Halt(
                 Reason.StatusLost,
@@ -230,24 +223,20 @@ static class BootstrapRules
                     + " nothing is formed in its place. Make another StoreRestore, with from and backupSetID"
             );
         if (diagnosis.Operation is not { Kind: Operations.Form } operation)
-            return new Decision.Act(
-                new Step.StartOperation(Operations.Form, BegunSeed(diagnosis) ?? MemberNumbers.Next(view))
-            );
+            return new Step.StartOperation(Operations.Form, BegunSeed(diagnosis) ?? MemberNumbers.Next(view));
         if (RestoreSource.Of(view) is RestoreSource.Awaited awaited)
             return new Decision.Halt(awaited.Reason, awaited.Message);
         var seed = diagnosis.Find(operation.Member)!;
         if (SeedRules.Leave(diagnosis, seed) is { } left)
             return left;
-        if (seed.Set is null && VolumeRules.IsDisposable(view, seed.Claim))
+        if (seed.Set is null && ClaimState.IsDisposable(view, seed.Claim))
             return new Decision.Halt(
                 Reason.VolumePending,
                 $"volume claim {seed.Name.Claim} never had a volume, and is made anew"
             );
         if (seed.Set is null)
-            return new Decision.Act(
-                new Step.Apply(
-                    DesiredStatefulSet.Member(view, seed.Name, BootstrapMode.Form(seed.Name, view.Namespace), set: null)
-                )
+            return new Step.Apply(
+                DesiredStatefulSet.Member(view, seed.Name, BootstrapMode.Form(seed.Name, view.Namespace), set: null)
             );
         var rendered = DesiredStatefulSet.Member(
             view,
@@ -261,18 +250,14 @@ static class BootstrapRules
         )
             return tried is Decision.Decline refused ? new Decision.Halt(refused.Reason, refused.Message) : tried;
         if (!ChildObject.IsCurrent(seed.Set, rendered) || !seed.HasWantedTemplate)
-            return new Decision.Act(new Step.Apply(rendered));
+            return new Step.Apply(rendered);
         if (seed is { Outdated: true, Ready: false, Pod: { Metadata.DeletionTimestamp: null } pod })
-            return new Decision.Act(
-                new Step.DeletePod(pod.Metadata.Name, pod.Metadata.Uid, "it runs an older template and is not ready")
-            );
+            return new Step.DeletePod(pod, "it runs an older template and is not ready");
         if (MigrationRules.Tell(view, seed, rendered.Spec.Template.Spec) is { } told)
             return told;
         if (KnowsOthers(view, seed))
-            return new Decision.Act(
-                new Step.TakeUp(
-                    new RetainedData(VolumeIdentity.Of(view.Cluster, view.Status.ClusterToken!), [seed.Name])
-                )
+            return new TakeUp(
+                new RetainedData(VolumeIdentity.Of(view.Cluster, view.Status.ClusterToken!), [seed.Name])
             );
         return new Decision.Halt(
             seed.Health.Reason == Reason.FollowingEtcd ? Reason.FollowingEtcd : Reason.Bootstrapping,
@@ -306,7 +291,7 @@ static class BootstrapRules
 
     /// <summary>It was made to begin with a backup.</summary>
     static bool IsRestoring(MemberHealth member) =>
-        member.Set?.Spec.Template.Spec.InitContainers?.Any(container => container.Name == RestoreContainer.Name)
+        member.Set?.Spec.Template.Spec.InitContainers?.Any(container => container.Name == ContainerNames.Restore)
         == true;
 
     static bool HasJoined(MemberHealth member) =>

@@ -11,9 +11,6 @@ namespace Operator.Core;
 /// </remarks>
 static class SeedRules
 {
-    /// <summary>How long after the end of its grace period the pod is waited for.</summary>
-    static readonly TimeSpan EndMargin = TimeSpan.FromSeconds(10);
-
     /// <summary>Kubernetes makes a claim and its first pod in one go.</summary>
     static readonly TimeSpan InOneGo = TimeSpan.FromSeconds(1);
 
@@ -26,7 +23,7 @@ static class SeedRules
         if (
             seed is not { Loss: { } loss, Claim: { Metadata.DeletionTimestamp: null } volume, Pod: { } pod }
             || view.Spec.Healing.Mode == HealingSpec.Manual
-            || view.ObservedAt < HealingRules.Due(view.Spec.Healing, loss)
+            || view.ObservedAt < loss.DueAt(view.Spec.Healing)
         )
             return null;
         if (!HasNeverServed(pod, volume))
@@ -40,7 +37,7 @@ static class SeedRules
         {
             Removed = view.Spec.Storage.RetentionPolicy.WhenScaled,
         };
-        return new Decision.Act(new Step.MarkClaim(volume.Metadata.Name, mark));
+        return new Step.MarkClaim(volume.Metadata.Name, mark);
     }
 
     /// <summary>Clients come through a Service, which leads to pods that are ready. This one is the first that was made
@@ -48,23 +45,16 @@ static class SeedRules
     static bool HasNeverServed(V1Pod pod, V1PersistentVolumeClaim claim) =>
         pod.Metadata.CreationTimestamp - claim.Metadata.CreationTimestamp <= InOneGo
         && Conditions.Find(pod, "Ready")?.Status != "True"
-        && pod.Status?.ContainerStatuses?.FirstOrDefault(container => container.Name == "store")
+        && PodHealth.StoreStatus(pod)
             is null
                 or { Started: not true, Ready: false, RestartCount: 0, LastState: null or { Terminated: null } };
 
-    static Decision End(ClusterView view, MemberHealth seed)
+    static Decision? End(ClusterView view, MemberHealth seed)
     {
         if (seed.Set is { Metadata.DeletionTimestamp: null } set)
-            return new Decision.Act(new Step.DeleteStatefulSet(seed.Name, set.Metadata.Uid));
+            return new Step.DeleteStatefulSet(seed.Name, set.Metadata.Uid);
         if (seed.Pod is not { } pod)
-            return new Decision.Act(new Step.StartOperation(Operations.Form, MemberNumbers.Next(view)));
-        return pod.Metadata.DeletionTimestamp is { } due && view.ObservedAt - due >= EndMargin
-            ? new Decision.Act(
-                new Step.DeletePod(pod.Metadata.Name, pod.Metadata.Uid, "its node does not confirm that it ended")
-                {
-                    Force = true,
-                }
-            )
-            : new Decision.Halt(Reason.PodTerminating, $"waiting for pod {pod.Metadata.Name} to end");
+            return new Step.StartOperation(Operations.Form, MemberNumbers.Next(view));
+        return PodRemoval.Await(view, pod);
     }
 }

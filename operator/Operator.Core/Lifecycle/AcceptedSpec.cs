@@ -6,13 +6,13 @@ public static class AcceptedSpec
 {
     /// <summary>The view with the spec in force, and with what is wrong with the one that was written.</summary>
     public static ClusterView Of(ClusterView view) =>
-        Mistake(view) is { } mistake
+        SpecValidation.Check(view) is { } mistake
         && Former(view) is { } former
         && view with { Cluster = former } is var accepted
-        && Mistake(accepted) is null
+        && SpecValidation.Check(accepted) is null
             ? accepted with
             {
-                Mistake = mistake,
+                SpecError = mistake,
             }
             : view;
 
@@ -52,6 +52,4 @@ public static class AcceptedSpec
             WhenScaled =
                 written.WhenScaled == RetentionPolicySpec.Delete ? accepted.WhenScaled : RetentionPolicySpec.Retain,
         };
-
-    static string? Mistake(ClusterView view) => SpecValidation.Check(view.Cluster) ?? view.Platform.Check(view);
 }

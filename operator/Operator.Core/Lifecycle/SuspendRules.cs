@@ -7,7 +7,7 @@ namespace Operator.Core;
 static class SuspendRules
 {
     /// <summary>The leader stops last, so that nobody is elected on the way down.</summary>
-    public static Decision Keep(Diagnosis diagnosis)
+    public static Decision? Keep(Diagnosis diagnosis)
     {
         var (view, leader) = (diagnosis.View, diagnosis.Leader?.Name);
         var wanted = view.Spec.Suspend ? 0 : 1;
@@ -22,18 +22,18 @@ static class SuspendRules
         if (view.First(others) is { } scale)
             return scale;
         // A budget without pods is never satisfied, and Helm and Flux would wait for it.
-        if (view.Spec.Suspend && ObjectRules.RemoveBudget(view) is Decision.Act remove)
+        if (view.Spec.Suspend && DisruptionBudget.Remove(view) is Decision.Act remove)
             return remove;
-        return view.Spec.Suspend ? new Decision.Halt(Reason.Suspended, Words(diagnosis)) : Decision.NothingToDo;
+        return view.Spec.Suspend ? new Decision.Halt(Reason.Suspended, Words(diagnosis)) : null;
     }
 
     public static bool IsComplete(Diagnosis diagnosis) =>
         diagnosis.Members.All(member => member is { Pod: null, Set: null or { Spec.Replicas: 0 } })
-        && ObjectRules.RemoveBudget(diagnosis.View) is Decision.Pass;
+        && DisruptionBudget.Remove(diagnosis.View) is null;
 
     /// <summary>Why no member is stopped.</summary>
     static string? Kept(Diagnosis diagnosis) =>
-        diagnosis.Members.Select(VolumeRules.LostWithPod).FirstOrDefault(lost => lost is not null);
+        diagnosis.Members.Select(ClaimState.LostWithPod).FirstOrDefault(lost => lost is not null);
 
     public static string Words(Diagnosis diagnosis) =>
         Kept(diagnosis) is { } lost ? $"spec.suspend is set, and no member is stopped: {lost}"
@@ -41,7 +41,7 @@ static class SuspendRules
             ? $"spec.suspend is set: {running} of {diagnosis.Members.Count} members are still stopping"
         : diagnosis.Members.FirstOrDefault(member => member is { Set: not null, Claim: null }) is { } bare
             ? $"spec.suspend is set: no member runs, and volume claim {bare.Name.Claim} is gone. Is its"
-                + $" PersistentVolume still there? Then {VolumeRules.Free}, and make the claim anew for it before you"
+                + $" PersistentVolume still there? Then {ClaimState.ReleaseAdvice}, and make the claim anew for it before you"
                 + " go on: else the member gets an empty one"
         : "spec.suspend is set: no member runs, and the volumes are kept; set it to false to resume";
 }

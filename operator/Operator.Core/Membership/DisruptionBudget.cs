@@ -26,4 +26,14 @@ public static class DisruptionBudget
             }
         );
     }
+
+    internal static Decision? Keep(Diagnosis diagnosis)
+    {
+        var view = diagnosis.View;
+        return view.Spec.Disruption.Budget == DisruptionSpec.None
+            ? Remove(view)
+            : ChildObject.Keep(Build(view.Cluster, diagnosis.Voters.Count()), view.Budgets);
+    }
+
+    internal static Decision.Act? Remove(ClusterView view) => ChildObject.Remove(view.Budgets, Names.Budget(view.Name));
 }

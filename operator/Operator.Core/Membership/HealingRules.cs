@@ -19,17 +19,17 @@ static class HealingRules
     /// started: the store admits nobody while a voter is silent, and the new pod may wait for the very room that the
     /// lost member holds. Scale takes it up again.
     /// </summary>
-    public static Decision Replace(Diagnosis diagnosis)
+    public static Decision? Replace(Diagnosis diagnosis)
     {
         if (diagnosis.Operation is { } operation && !GivesWay(diagnosis, operation))
-            return Decision.NothingToDo;
+            return null;
         var lost = diagnosis
             .Members.Where(member => member is { Listed: not null, Loss: not null })
-            .OrderBy(member => Due(diagnosis.View.Spec.Healing, member.Loss!))
+            .OrderBy(member => member.Loss!.DueAt(diagnosis.View.Spec.Healing))
             .FirstOrDefault();
         if (lost is null)
-            return Decision.NothingToDo;
-        var (healing, due) = (diagnosis.View.Spec.Healing, Due(diagnosis.View.Spec.Healing, lost.Loss!));
+            return null;
+        var (healing, due) = (diagnosis.View.Spec.Healing, lost.Loss!.DueAt(diagnosis.View.Spec.Healing));
         if (healing.Mode == HealingSpec.Manual)
             return new Decision.Decline(
                 Reason.ManualHealing,
@@ -43,7 +43,7 @@ static class HealingRules
             );
         return Endangered(diagnosis, lost) is { } danger
             ? new Decision.Decline(Reason.QuorumAtRisk, $"{lost.Loss!.Message}; {lost.Name} is not replaced: {danger}")
-            : new Decision.Act(new Step.StartRemoval(lost.Name, lost.Loss!.Reason, lost.Loss.Message));
+            : new Step.StartRemoval(lost.Name, lost.Loss!.Reason, lost.Loss.Message);
     }
 
     /// <summary>What is still to come by a clock that is behind, nobody can wait for.</summary>
@@ -55,12 +55,6 @@ static class HealingRules
                 CultureInfo.InvariantCulture,
                 $"{lost.Name} is replaced at {due:HH:mm:ss} UTC unless it comes back"
             );
-
-    public static DateTime Due(HealingSpec healing, MemberLoss loss)
-    {
-        var seconds = loss.Reason == Reason.NodeLost ? healing.NodeLostAfterSeconds : healing.DiskLostAfterSeconds;
-        return loss.Since > DateTime.MaxValue.AddSeconds(-seconds) ? DateTime.MaxValue : loss.Since.AddSeconds(seconds);
-    }
 
     public static bool GivesWay(Diagnosis diagnosis, OperationStatus operation) =>
         operation.Kind == Operations.Add

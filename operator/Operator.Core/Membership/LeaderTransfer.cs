@@ -9,7 +9,7 @@ public static class LeaderTransfer
     /// effect once without a journal entry, and does not pull leadership back after a later election.</summary>
     public static string Request(string member, long term) => $"{member}@{term}";
 
-    internal static Decision Decide(Diagnosis diagnosis)
+    internal static Decision? Decide(Diagnosis diagnosis)
     {
         if (
             diagnosis.View.Cluster.GetAnnotation(Annotations.TransferLeader) is not { } request
@@ -18,9 +18,9 @@ public static class LeaderTransfer
                 is not { } target
             || target.Name == leader.Name
         )
-            return Decision.NothingToDo;
+            return null;
         return target.Ready
-            ? new Decision.Act(new Step.MoveLeader(leader.Name, target.Name, target.Listed!.Id))
+            ? new MoveLeader(leader.Name, target.Name, target.Listed!.Id)
             : new Decision.Decline(
                 Reason.MemberNotReady,
                 $"{target.Name} cannot become the leader: {target.Health.Message}"

@@ -8,50 +8,31 @@ static class MembershipRules
     /// store itself decides again.</summary>
     const ulong CaughtUpEntries = 1000;
 
-    /// <summary>How long after the end of its grace period a removed member's pod is waited for.</summary>
-    static readonly TimeSpan EndMargin = TimeSpan.FromSeconds(10);
-
     /// <summary>Removes a member: leadership away, out of the member list, then its StatefulSet. Its volume stays until
     /// others serve in its place (<see cref="VolumeRules.Leftover"/>).</summary>
-    public static Decision Leave(Diagnosis diagnosis)
+    public static Decision? Leave(Diagnosis diagnosis)
     {
         if (
             diagnosis.Operation is not { Kind: Operations.Remove } operation
             || diagnosis.Find(operation.Member) is not { } leaving
         )
-            return Decision.NothingToDo;
+            return null;
         if (leaving.Listed is { } listed)
-            return IsBack(diagnosis, leaving)
-                ? new Decision.Act(new Step.FinishOperation())
-                : LeaveList(diagnosis, leaving, listed);
+            return IsBack(diagnosis, leaving) ? new Step.FinishOperation() : LeaveList(diagnosis, leaving, listed);
         if (MemberListAgreement.StillServes(diagnosis, leaving.Name))
             return new Decision.Halt(
                 Reason.MemberServes,
                 $"{leaving.Name} is said to be removed, and still serves as a member; nothing of it is deleted"
             );
         if (leaving.Set is { Metadata.DeletionTimestamp: null } set)
-            return new Decision.Act(new Step.DeleteStatefulSet(leaving.Name, set.Metadata.Uid));
+            return new Step.DeleteStatefulSet(leaving.Name, set.Metadata.Uid);
         // Something else holds its StatefulSet back with a finalizer, and nobody ends the pod.
         if (leaving is { Set: not null, Pod: { Metadata.DeletionTimestamp: null } left })
-            return new Decision.Act(
-                new Step.DeletePod(left.Metadata.Name, left.Metadata.Uid, "its StatefulSet is being deleted")
-            );
-        // Its node may never answer. It is out of the list and its number is never given again, so whatever still runs
-        // there can hurt nobody.
-        if (
-            leaving.Pod is { Metadata.DeletionTimestamp: { } due } stuck
-            && diagnosis.View.ObservedAt - due >= EndMargin
-        )
-            return new Decision.Act(
-                new Step.DeletePod(stuck.Metadata.Name, stuck.Metadata.Uid, "its node does not confirm that it ended")
-                {
-                    Force = true,
-                }
-            );
-        if (leaving.Pod is not null)
-            return new Decision.Halt(Reason.PodTerminating, $"waiting for pod {leaving.Name.Pod} to end");
+            return new Step.DeletePod(left, "its StatefulSet is being deleted");
+        if (leaving.Pod is { } pod)
+            return PodRemoval.Await(diagnosis.View, pod);
         return Mark(diagnosis.View, leaving, diagnosis.View.Spec.Storage.RetentionPolicy.WhenScaled)
-            ?? new Decision.Act(new Step.FinishRemoval());
+            ?? new Step.FinishRemoval();
     }
 
     /// <summary>Null when its volume says so, or there is none. Nor is it waited for where Kubernetes refuses it again
@@ -64,7 +45,7 @@ static class MembershipRules
         var mark = new Step.MarkClaim(claim.Metadata.Name, wanted);
         return wanted.IsOn(claim) || view.RefusedSteps.GetValueOrDefault(mark.Identity()) is { Lasts: true }
             ? null
-            : new Decision.Act(mark);
+            : mark;
     }
 
     /// <summary>It was considered lost, its node came back in time, and it is still wanted.</summary>
@@ -84,7 +65,7 @@ static class MembershipRules
         if (!listed.Learner && (others == 0 || healthyOthers < MemberList.Quorum(others)))
             // Another one has failed since. That one goes first: Heal and Scale take the sick before the healthy.
             return Serves(leaving) && diagnosis.Voters.Any(other => other.Health.State == MemberState.Failed)
-                ? new Decision.Act(new Step.FinishOperation())
+                ? new Step.FinishOperation()
                 : new Decision.Halt(
                     Reason.QuorumAtRisk,
                     $"without {leaving.Name} only {healthyOthers} of {others} voters would serve, which is no quorum"
@@ -92,33 +73,30 @@ static class MembershipRules
         if (diagnosis.Leader?.Name == leaving.Name)
         {
             return HandOver(diagnosis, leaving) is { } handOver
-                ? new Decision.Act(handOver)
+                ? handOver
                 : new Decision.Halt(Reason.NoSuccessor, $"{leaving.Name} leads and no other voter serves");
         }
 
-        return Mark(diagnosis.View, leaving, VolumeIdentity.Leaving)
-            ?? new Decision.Act(new Step.RemoveMember(leaving.Name, listed.Id));
+        return Mark(diagnosis.View, leaving, VolumeIdentity.Leaving) ?? new RemoveMember(leaving.Name, listed.Id);
     }
 
     /// <summary>Somebody took a member out of the list by hand: what is left of it is cleaned up, and Scale makes a new
     /// one.</summary>
-    public static Decision RemovedElsewhere(Diagnosis diagnosis)
+    public static Decision? RemovedElsewhere(Diagnosis diagnosis)
     {
         if (diagnosis.Operation is not null)
-            return Decision.NothingToDo;
+            return null;
         var gone = diagnosis.Members.FirstOrDefault(member =>
             member is { Listed: null, Set: not null }
             && !IsListedAsAnother(diagnosis.View.Membership!, member)
             && !MemberListAgreement.StillServes(diagnosis, member.Name)
         );
         return gone is null
-            ? Decision.NothingToDo
-            : new Decision.Act(
-                new Step.StartRemoval(
-                    gone.Name,
-                    Reason.RemovedElsewhere,
-                    "it was taken out of the member list, as etcdctl member remove does"
-                )
+            ? null
+            : new Step.StartRemoval(
+                gone.Name,
+                Reason.RemovedElsewhere,
+                "it was taken out of the member list, as etcdctl member remove does"
             );
     }
 
@@ -128,23 +106,21 @@ static class MembershipRules
 
     /// <summary>Adds a member: learner in the list, StatefulSet (by the Templates rule, from the list), caught up,
     /// voter.</summary>
-    public static Decision Join(Diagnosis diagnosis)
+    public static Decision? Join(Diagnosis diagnosis)
     {
         if (
             diagnosis.Operation is not { Kind: Operations.Add } operation
             || diagnosis.Find(operation.Member) is not { } joining
         )
-            return Decision.NothingToDo;
+            return null;
         if (joining.Voter)
-            return new Decision.Act(new Step.FinishOperation());
+            return new Step.FinishOperation();
         // The wish was taken back before the member became a voter.
         if (diagnosis.Voters.Count() >= Wanted(diagnosis))
-            return new Decision.Act(
-                new Step.StartRemoval(
-                    joining.Name,
-                    Reason.ScaledDown,
-                    "it was no longer wanted before it became a voter"
-                )
+            return new Step.StartRemoval(
+                joining.Name,
+                Reason.ScaledDown,
+                "it was no longer wanted before it became a voter"
             );
         if (joining.Listed is null)
             return Add(diagnosis, joining.Name);
@@ -155,7 +131,7 @@ static class MembershipRules
                     joining.Health.Message.Length > 0 ? joining.Health.Message : $"waiting for {joining.Name} to join"
                 );
         return CaughtUp(diagnosis, joining)
-            ? new Decision.Act(new Step.Promote(joining.Name, joining.Listed.Id))
+            ? new Promote(joining.Name, joining.Listed.Id)
             : new Decision.Halt(Reason.LearnerCatchingUp, $"{joining.Name} is catching up with the leader");
     }
 
@@ -168,17 +144,17 @@ static class MembershipRules
                 Reason.ChangePending,
                 $"member {pending.Id:x} of the list has yet to become a voter"
             );
-        return new Decision.Act(new Step.AddLearner(member, member.PeerUrl(diagnosis.View.Namespace)));
+        return new AddLearner(member, member.PeerUrl(diagnosis.View.Namespace));
     }
 
     static bool CaughtUp(Diagnosis diagnosis, MemberHealth learner) =>
         diagnosis.Leader?.Report is { } leader && learner.Report!.AppliedIndex + CaughtUpEntries >= leader.RaftIndex;
 
     /// <summary>One member more or one fewer; the rest follows in later passes.</summary>
-    public static Decision Scale(Diagnosis diagnosis)
+    public static Decision? Scale(Diagnosis diagnosis)
     {
         if (diagnosis.Operation is not null)
-            return Decision.NothingToDo;
+            return null;
         var listed = diagnosis.View.Membership!.Members;
         if (listed.FirstOrDefault(member => member.Name is null) is { } stranger)
             return new Decision.Halt(
@@ -191,10 +167,10 @@ static class MembershipRules
             diagnosis.Members.FirstOrDefault(member => member.Learner) is { } unfinished
             && diagnosis.Voters.Count() < Wanted(diagnosis)
         )
-            return new Decision.Act(new Step.StartOperation(Operations.Add, unfinished.Name));
+            return new Step.StartOperation(Operations.Add, unfinished.Name);
         var missing = diagnosis.View.Spec.Replicas - listed.Count;
         if (missing == 0 && Replacement.Pending(diagnosis) is [])
-            return Decision.NothingToDo;
+            return null;
         if (
             missing == 0
             && Replacement.Requested(diagnosis) is null
@@ -207,10 +183,10 @@ static class MembershipRules
                 $"the member that is being replaced stays until {successor.Name} is ready: {successor.Health.Message}"
             );
         if (missing < 0)
-            return new Decision.Act(Remove(diagnosis, Victim(diagnosis)));
+            return Remove(diagnosis, Victim(diagnosis));
         return Hindrance(diagnosis) is { } hindrance
             ? new Decision.Decline(hindrance.Reason, hindrance.Message)
-            : new Decision.Act(new Step.StartOperation(Operations.Add, MemberNumbers.Next(diagnosis.View)));
+            : new Step.StartOperation(Operations.Add, MemberNumbers.Next(diagnosis.View));
     }
 
     /// <summary>Why nobody can join; null when somebody can. The store itself admits nobody while a voter is silent.
@@ -221,7 +197,7 @@ static class MembershipRules
         if (diagnosis.Voters.FirstOrDefault(voter => !voter.Ready) is not { } sick)
             return null;
         var message = $"no member is added while a voter does not serve: {sick.Health.Message}";
-        return RestartRules.Overdue(diagnosis, sick) && Rollback.Former(diagnosis.View, sick.Wanted) is not null
+        return PodHealth.IsOverdue(diagnosis, sick) && EffectiveSpec.Former(diagnosis.View, sick.Wanted) is not null
             ? (
                 Reason.UpdateFailed,
                 $"{message}. The last change of the spec is what holds it up: correct it, or set"
@@ -263,7 +239,7 @@ static class MembershipRules
             .Members.Where(member => member.Listed is not null)
             .OrderBy(member => member.Ready)
             .ThenByDescending(member => member.Learner)
-            .ThenByDescending(member => VolumeRules.LostWithPod(member) is not null)
+            .ThenByDescending(member => ClaimState.LostWithPod(member) is not null)
             .ThenByDescending(member => member.Name == Replacement.Requested(diagnosis)?.Name)
             .ThenByDescending(member => former.Contains(member.Name))
             .ThenBy(member => member.Name == leader)
@@ -273,7 +249,7 @@ static class MembershipRules
 
     /// <summary>To the healthy voter that is furthest, an up-to-date pod before one that has yet to be
     /// restarted.</summary>
-    public static Step.MoveLeader? HandOver(Diagnosis diagnosis, MemberHealth leader)
+    public static MoveLeader? HandOver(Diagnosis diagnosis, MemberHealth leader)
     {
         var heir = diagnosis
             .HealthyVoters.Where(member => member.Name != leader.Name)
@@ -281,6 +257,30 @@ static class MembershipRules
             .ThenByDescending(member => member.Report!.AppliedIndex)
             .ThenBy(member => member.Name.Number)
             .FirstOrDefault();
-        return heir is null ? null : new Step.MoveLeader(leader.Name, heir.Name, heir.Listed!.Id);
+        return heir is null ? null : new MoveLeader(leader.Name, heir.Name, heir.Listed!.Id);
+    }
+
+    /// <summary>It was to be added, and fewer are wanted since. A quota may refuse what it needs, and trying that again
+    /// would keep Join from giving it up.</summary>
+    public static bool IsUnwanted(Diagnosis diagnosis, MemberHealth member) =>
+        member is { Set: null, Voter: false }
+        && diagnosis.View.Membership is not null
+        && diagnosis.Operation is { Kind: Operations.Add } operation
+        && operation.Member == member.Name.ToString()
+        && diagnosis.Voters.Count() >= Wanted(diagnosis);
+
+    /// <summary>No membership is changed without having read it linearizably in this very pass.</summary>
+    public static Decision? Quorum(Diagnosis diagnosis)
+    {
+        if (diagnosis.View.Membership is not null)
+            return null;
+        var worst = diagnosis
+            .Members.Where(member => !member.Ready)
+            .Select(member => member.Health.Message)
+            .FirstOrDefault();
+        return new Decision.Halt(
+            Reason.NoQuorum,
+            "the store's member list cannot be read" + (worst is null ? "" : $"; {worst}")
+        );
     }
 }

@@ -40,17 +40,17 @@ static class Replacement
     /// <summary>Removes the requested member before its successor has joined, if the successor cannot join otherwise:
     /// the store adds no member while a voter is down, and with required anti-affinity the successor may need the old
     /// member's node. <see cref="VolumeRules.Leftover"/> keeps the old volume until all are ready.</summary>
-    public static Decision RemoveFirst(Diagnosis diagnosis)
+    public static Decision? RemoveFirst(Diagnosis diagnosis)
     {
         if (
             Requested(diagnosis) is not { } member
             || (diagnosis.Operation is { } operation && !HealingRules.GivesWay(diagnosis, operation))
             || (member.Ready && !(diagnosis.AllVotersHealthy && HasNoNodeForSuccessor(diagnosis)))
         )
-            return Decision.NothingToDo;
+            return null;
         return HealingRules.Endangered(diagnosis, member) is { } danger
             ? new Decision.Decline(Reason.QuorumAtRisk, $"{member.Name} cannot be replaced yet: {danger}")
-            : new Decision.Act(Removal(diagnosis, member.Name)!);
+            : Removal(diagnosis, member.Name)!;
     }
 
     /// <summary>Only for a surplus member: one that is added to reach spec.replicas is not the successor.</summary>

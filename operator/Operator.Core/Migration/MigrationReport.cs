@@ -11,7 +11,10 @@ static class MigrationReport
     /// <summary>The Ready condition before the cluster has bootstrapped; null until the copy reports.</summary>
     public static ConditionValue? Judge(ClusterView view)
     {
-        if (view is not { Spec.Bootstrap.Etcd: { } etcd, Status.Restoration: null, EtcdCopy: { } copy })
+        if (
+            view is not { Spec.Bootstrap.Etcd: { } etcd, Status.Restoration: null }
+            || view.Observed<MigrationProgress>() is not { } copy
+        )
             return null;
         return copy switch
         {
@@ -39,7 +42,7 @@ static class MigrationReport
     public static EtcdStatus? Numbers(ClusterView view)
     {
         var before = view.Status.Etcd;
-        if (view.Formed || view.Spec.Bootstrap?.Etcd is null || view.EtcdCopy is not { } copy)
+        if (view.Formed || view.Spec.Bootstrap?.Etcd is null || view.Observed<MigrationProgress>() is not { } copy)
             return view.Formed ? null : before;
         var now = new EtcdStatus
         {

@@ -1,3 +1,5 @@
+using k8s.Models;
+
 namespace Operator.Core;
 
 /// <summary>What the seed is told while it copies an etcd and has yet to serve.</summary>
@@ -9,18 +11,15 @@ static class MigrationRules
     {
         if (
             seed is not { Pod: { Metadata.DeletionTimestamp: null } pod }
-            || MigrationContainer.StatusOf(pod) is null
+            || PodHealth.MigrationStatus(pod) is null
             || view.Spec.Bootstrap?.Etcd is not { } etcd
         )
             return null;
         if (MigrationContainer.SourceOf(pod.Spec) != MigrationContainer.SourceOf(wanted))
-            return new(
-                new Step.DeletePod(pod.Metadata.Name, pod.Metadata.Uid, "it copies etcd from where it is no more")
-            );
-        var told =
-            pod.Metadata.Annotations?.TryGetValue(Annotations.SwitchOver, out var said) == true && said == "true";
+            return new Step.DeletePod(pod, "it copies etcd from where it is no more");
+        var told = pod.GetAnnotation(Annotations.SwitchOver) == "true";
         return told == etcd.SwitchOver
             ? null
-            : new(new Step.TellSwitchOver(pod.Metadata.Name, pod.Metadata.Uid, etcd.SwitchOver));
+            : new TellSwitchOver(pod.Metadata.Name, pod.Metadata.Uid, etcd.SwitchOver);
     }
 }

@@ -33,4 +33,18 @@ static class ChildObject
 
     public static bool IsCurrent(IKubernetesObject<V1ObjectMeta> live, IKubernetesObject<V1ObjectMeta> rendered) =>
         live.GetAnnotation(Annotations.Applied) == rendered.GetAnnotation(Annotations.Applied) && !Drift.IsOn(live);
+
+    /// <summary>Applies the object, unless the live one is current.</summary>
+    public static Decision.Act? Keep<T>(T rendered, IReadOnlyList<T> live)
+        where T : IKubernetesObject<V1ObjectMeta>
+    {
+        var there = live.FirstOrDefault(item => item.Metadata.Name == rendered.Metadata.Name);
+        return there is not null && IsCurrent(there, rendered) ? null : new Step.Apply(rendered);
+    }
+
+    /// <summary>Deletes the object of this name, if it exists.</summary>
+    public static Decision.Act? Remove(IEnumerable<IKubernetesObject<V1ObjectMeta>> live, string name) =>
+        live.FirstOrDefault(item => item.Name() == name && item.Metadata.DeletionTimestamp is null) is { } unwanted
+            ? new Step.Delete(unwanted)
+            : null;
 }

@@ -1,17 +1,34 @@
+using System.Collections.Immutable;
 using k8s;
 using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>Everything one pass may decide from: the objects as the caches had them and the members as they answered,
-/// at one time.</summary>
+/// <summary>All that one reconcile decides from: the cached objects and the members' responses at one point in time.
+/// Facts that concern a single feature are in that feature's observation.</summary>
 public sealed record ClusterView
 {
     public required StoreCluster Cluster { get; init; }
 
+    /// <summary>The features that this operator runs.</summary>
+    public required IReadOnlyList<Feature> Features { get; init; }
+
+    ImmutableDictionary<Type, object?> Observations { get; init; } = [];
+
+    /// <summary>Returns a feature's own observation; null if none was recorded.</summary>
+    public T? Observed<T>()
+        where T : class => (T?)Observations.GetValueOrDefault(typeof(T));
+
+    /// <summary>Records a feature's own observation.</summary>
+    public ClusterView With<T>(T? observation)
+        where T : class => this with { Observations = Observations.SetItem(typeof(T), observation) };
+
+    /// <summary>The rules of all features, in the order in which they run.</summary>
+    public IEnumerable<Rule> Rules => Features.SelectMany(feature => feature.Rules).OrderBy(rule => rule.Priority);
+
     /// <summary>What is wrong with the spec that was written, while <see cref="Cluster"/> has the last valid one
     /// (<see cref="AcceptedSpec"/>); null otherwise.</summary>
-    public string? Mistake { get; init; }
+    public string? SpecError { get; init; }
 
     /// <summary>When it was gathered: the only clock that the core has.</summary>
     public required DateTime ObservedAt { get; init; }
@@ -21,9 +38,6 @@ public sealed record ClusterView
 
     /// <summary>This operator's Lease, as namespace and name; null where it has none.</summary>
     public string? Operator { get; init; }
-
-    /// <summary>Whether it may take up what a new operator brings (<see cref="RolloutThrottle"/>).</summary>
-    public bool HasTurn { get; init; } = true;
 
     public IReadOnlyList<V1StatefulSet> StatefulSets { get; init; } = [];
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
@@ -42,17 +56,6 @@ public sealed record ClusterView
     public IReadOnlyList<V1Service> Services { get; init; } = [];
     public IReadOnlyList<V1PodDisruptionBudget> Budgets { get; init; } = [];
 
-    /// <summary>This cluster's PodMonitor, where it has one, or may have.</summary>
-    public PodMonitor? Monitor { get; init; }
-
-    /// <summary>Why it could not be read, and what to do; null when it could, or nobody asked.</summary>
-    public string? MonitorRefused { get; init; }
-
-    public IReadOnlyList<V1NetworkPolicy> NetworkPolicies { get; init; } = [];
-
-    /// <summary>Whom a NetworkPolicy lets in; null where the operator keeps none.</summary>
-    public NetworkPolicyPeers? NetworkPolicyPeers { get; init; }
-
     public PlatformPolicy Platform { get; init; } = new();
 
     /// <summary>Objects of the names above that are there and cannot be read, with what is wrong.</summary>
@@ -61,40 +64,6 @@ public sealed record ClusterView
     /// <summary>Those with the cluster's label.</summary>
     public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
 
-    /// <summary>cert-manager's Certificates with the cluster's label; read only where it signs.</summary>
-    public IReadOnlyList<ManagedCertificate> Managed { get; init; } = [];
-
-    /// <summary>Why they could not be read: CertManagerMissing, CertManagerForbidden or CertManagerUnreadable, and a
-    /// sentence; null when they were.</summary>
-    public (Reason Reason, string Message)? ManagedRefused { get; init; }
-
-    /// <summary>The Secrets that somebody else keeps, people or cert-manager, as far as they exist.</summary>
-    public IReadOnlyDictionary<string, V1Secret> Given { get; init; } = new Dictionary<string, V1Secret>();
-
-    /// <summary>Why they could not be read; null when they were.</summary>
-    public string? SecretsRefused { get; init; }
-
-    /// <summary>What is wrong with those that spec.backup names, as far as it is known.</summary>
-    public IReadOnlyList<SecretError> BackupSecrets { get; init; } = [];
-
-    /// <summary>The Secret with the key that backups are encrypted with is gone, as far as it is known. Asked once the
-    /// cluster has formed.</summary>
-    public bool IsBackupKeyGone { get; init; }
-
-    /// <summary>Which of podTemplate's imagePullSecrets is missing; null when none is known to be.</summary>
-    public SecretError? PullSecret { get; init; }
-
-    /// <summary>Those that were wanted (<see cref="HandshakeRequest"/>) and came about.</summary>
-    public IReadOnlyDictionary<(MemberName Member, TlsSide Side), Handshake> Handshakes { get; init; } =
-        new Dictionary<(MemberName, TlsSide), Handshake>();
-
-    /// <summary>The last that there was; null when nobody has asked yet.</summary>
-    public PodDryRun? Trial { get; init; }
-
-    /// <summary>When Kubernetes last said that it would take one more volume claim; null when it did not, or nobody has
-    /// asked.</summary>
-    public DateTime? VolumeAcceptedAt { get; init; }
-
     /// <summary>By <see cref="Step.Identity"/>.</summary>
     public IReadOnlyDictionary<string, RefusedStep> RefusedSteps { get; init; } = new Dictionary<string, RefusedStep>();
 
@@ -102,7 +71,7 @@ public sealed record ClusterView
     public IReadOnlyList<WarningEvent> WarningEvents { get; init; } = [];
 
     /// <summary>By volume claim, of pods that no node takes.</summary>
-    public IReadOnlyDictionary<string, VolumeNodeAffinity> Homes { get; init; } =
+    public IReadOnlyDictionary<string, VolumeNodeAffinity> VolumeNodes { get; init; } =
         new Dictionary<string, VolumeNodeAffinity>();
 
     /// <summary>Null when no member could read it linearizably, that is, when there is no quorum or nobody was
@@ -124,23 +93,6 @@ public sealed record ClusterView
 
     /// <summary>Of members that answer, but not to somebody whom they do not know: what they say.</summary>
     public IReadOnlyDictionary<MemberName, string> Refusals { get; init; } = new Dictionary<MemberName, string>();
-
-    /// <summary>By member, where there is an agent that answered.</summary>
-    public IReadOnlyDictionary<MemberName, AgentReport> Agents { get; init; } =
-        new Dictionary<MemberName, AgentReport>();
-
-    /// <summary>What the seed says of the etcd that it copies; null when nobody does, or it does not answer.</summary>
-    public MigrationProgress? EtcdCopy { get; init; }
-
-    /// <summary>The StoreBackup that spec.bootstrap.restore names; null where there is none.</summary>
-    public StoreBackup? RestoreBackup { get; init; }
-
-    /// <summary>The StoreRestore of this cluster that was confirmed and has its safety backup; null where there is
-    /// none.</summary>
-    public StoreRestore? Approved { get; init; }
-
-    /// <summary>Null where authentication is not the operator's concern.</summary>
-    public AuthObservation? Auth { get; init; }
 
     /// <summary>What the spec asks for, by the default that the cluster has taken up.</summary>
     public string Image => StoreImage.Of(Spec, TakenDefaultImage);
@@ -171,37 +123,11 @@ public sealed record ClusterView
     /// <summary>Whether a time that a member or an agent tells is still to come. Then it is not believed.</summary>
     internal bool IsAhead(DateTime? told) => told - ObservedAt > AheadMost;
 
-    /// <summary>The newest verified recoverable moment, as an agent tells it now, else as status had it. Null without
-    /// backups.</summary>
-    public DateTime? RecoverableUntil =>
-        Spec.Backup is null ? null : Agents.Authority()?.RecoverableTo?.UtcDateTime ?? Status.Backup?.RecoverableUntil;
-
     /// <summary>Null if it does not exist or belongs to another owner.</summary>
     public V1Secret? Secret(string name) =>
         Secrets.FirstOrDefault(secret => secret.Metadata.Name == name && Manages(secret));
 
     public bool Manages(V1Secret secret) => Owns(secret) || SecretRetention.IsReleased(this, secret);
-
-    /// <summary>The Secret that a member shows on a side; null when it is not there.</summary>
-    public V1Secret? Shown(MemberName member, TlsSide side) =>
-        Spec.Issuer(side) switch
-        {
-            { Provided: { } refs } => Given.GetValueOrDefault(refs.Member.Name),
-            _ => Issued(side, CertificateNames.Member(member, side)),
-        };
-
-    /// <summary>The Secret that the operator shows to members; null when it is not there.</summary>
-    public V1Secret? ShownByOperator =>
-        Spec.Issuer(TlsSide.Client) switch
-        {
-            { Provided: { } refs } => Given.GetValueOrDefault(ProvidedCertificates.OfOperator(refs)),
-            _ => Issued(TlsSide.Client, CertificateNames.Operator(Name)),
-        };
-
-    /// <summary>The Secret of a certificate that the operator signed, or had cert-manager sign; null when it is not
-    /// there.</summary>
-    public V1Secret? Issued(TlsSide side, string name) =>
-        Spec.Issuer(side) is { CertManager: not null } ? Given.GetValueOrDefault(name) : Secret(name);
 
     /// <summary>The first step that was not refused: one object that cannot be written keeps no other waiting. Null
     /// when there is none at all.</summary>

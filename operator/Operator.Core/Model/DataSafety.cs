@@ -19,7 +19,7 @@ static class DataSafety
                 when diagnosis.View.Claims.Any(claim =>
                     claim.Metadata.Uid == unbound.Uid
                     && claim.Metadata.ResourceVersion == version
-                    && VolumeRules.IsDisposable(diagnosis.View, claim)
+                    && ClaimState.IsDisposable(diagnosis.View, claim)
                 ) => null,
             Step.DeleteClaim delete
                 when !IsServedByOthers(diagnosis, delete.Member)

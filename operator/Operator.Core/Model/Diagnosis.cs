@@ -2,68 +2,6 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>One member from every side: its objects, its place in the member list, its own words, and the sum of
-/// it.</summary>
-public sealed record MemberHealth(MemberName Name, Health Health)
-{
-    public V1StatefulSet? Set { get; init; }
-    public V1Pod? Pod { get; init; }
-    public V1PersistentVolumeClaim? Claim { get; init; }
-    public ListedMember? Listed { get; init; }
-    public MemberReport? Report { get; init; }
-
-    /// <summary>What it says when it answers but does not let the operator in.</summary>
-    public string? Refusal { get; init; }
-
-    /// <summary>Set when it will not come back by itself.</summary>
-    public MemberLoss? Loss { get; init; }
-
-    public bool Ready => Health.State == MemberState.Ready;
-    public bool Voter => Listed is { Learner: false, Started: true };
-    public bool Learner => Listed is { Learner: true };
-
-    /// <summary>Names the template that is wanted, as <see cref="Annotations.Render"/> does. Null while the spec is
-    /// invalid: then nothing else is wanted than what is there.</summary>
-    public string? Wanted { get; init; }
-
-    /// <summary>Names the template that its StatefulSet has, which is older than the wanted one until its turn has come
-    /// (<see cref="StagedTemplate"/>).</summary>
-    public string? Held => Annotation(Set?.Spec.Template.Metadata, Annotations.Render);
-
-    /// <summary>Names the template that its pod was made from.</summary>
-    public string? Running => Annotation(Pod?.Metadata, Annotations.Render);
-
-    /// <summary>A pod that is made now is made from what is wanted.</summary>
-    public bool HasWantedTemplate => Set is not null && (Wanted is null || Held == Wanted);
-
-    /// <summary>The StoreCluster's <see cref="Annotations.RestartedAt"/>.</summary>
-    public string? RestartedAt { get; init; }
-
-    /// <summary>Its pod has to be replaced. A different <see cref="BootstrapMode"/> does not count.</summary>
-    public bool Outdated =>
-        Set is not null
-        && Pod is not null
-        && (Running != (Wanted ?? Held) || HasFormerAddress || IsRestartRequested || HasForeignPod);
-
-    public bool IsRestartRequested =>
-        Predates(Annotations.ClusterRestartedAt, RestartedAt)
-        || Predates(Annotations.RestartedAt, Annotation(Set?.Spec.Template.Metadata, Annotations.RestartedAt));
-
-    public bool HasForeignPod => Set is not null && Pod is not null && PodRevision.IsForeign(Set, Pod);
-
-    bool Predates(string annotation, string? request) =>
-        request is not null && Pod is not null && Pod.GetAnnotation(annotation) != request;
-
-    /// <summary>Its pod was made from what Velero brought from another namespace, with addresses of that
-    /// one.</summary>
-    bool HasFormerAddress =>
-        MemberStatefulSet.PeerUrlOf(Pod?.Spec) is { } address
-        && address != MemberStatefulSet.PeerUrlOf(Set?.Spec.Template.Spec);
-
-    static string? Annotation(V1ObjectMeta? metadata, string name) =>
-        metadata?.Annotations is { } annotations && annotations.TryGetValue(name, out var value) ? value : null;
-}
-
 /// <summary>The view, judged: what the rules and the report read.</summary>
 public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Members, string? InvalidSpec)
 {
@@ -95,16 +33,9 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
 
     public MemberHealth? Find(string? name) => Members.FirstOrDefault(member => member.Name.ToString() == name);
 
-    public static Diagnosis Of(ClusterView view)
-    {
-        var invalid = view.Mistake ?? SpecValidation.Check(view.Cluster) ?? view.Platform.Check(view);
-        var wanted = invalid is null || view.Mistake is not null ? Rollback.Render(view) : null;
-        return new Diagnosis(
-            view,
-            [.. Names(view).Select(name => Judge(view, name) with { Wanted = wanted })],
-            invalid
-        );
-    }
+    /// <param name="template">The fingerprint of the desired pod template; null if the spec has none.</param>
+    public static Diagnosis Of(ClusterView view, string? invalidSpec, string? template) =>
+        new(view, [.. Names(view).Select(name => Judge(view, name) with { Wanted = template })], invalidSpec);
 
     /// <summary>Whoever has a StatefulSet or a place in the member list is a member, and so is the one that an
     /// operation is about; nobody of a former epoch is. While nobody can read the list, those are who were known last.
@@ -159,7 +90,7 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
         var loss = MemberLoss.Of(
             pod,
             claim,
-            view.Homes.GetValueOrDefault(name.Claim),
+            view.VolumeNodes.GetValueOrDefault(name.Claim),
             answers: report is not null || refusal is not null,
             health,
             view.ObservedAt
@@ -181,7 +112,7 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
     static Health Worse(ClusterView view, Health health, MemberLoss? loss) =>
         loss is not null
         && health.State is not (MemberState.Leaving or MemberState.Missing)
-        && view.ObservedAt >= HealingRules.Due(view.Spec.Healing, loss)
+        && view.ObservedAt >= loss.DueAt(view.Spec.Healing)
             ? new Health(MemberState.Failed, loss.Reason, loss.Message)
             : health;
 
@@ -203,7 +134,7 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
         var health = PodHealth.Of(pod, name);
         if (
             health.Reason == Reason.Unschedulable
-            && view.Homes.GetValueOrDefault(name.Claim) is VolumeNodeAffinity.Unknown unknown
+            && view.VolumeNodes.GetValueOrDefault(name.Claim) is VolumeNodeAffinity.Unknown unknown
         )
             return health with
             {
@@ -211,13 +142,14 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
             };
         if (health.State != MemberState.Ready)
             return health;
+        var isManaged = view.Spec.WantsAuth || view.Status.Auth is not null;
         // The kubelet's word is up to half a minute old when a node dies. The member's own is not.
         if (view.Refusals.TryGetValue(name, out var refusal))
             return new Health(
                 MemberState.NotReady,
                 Reason.AccessDenied,
                 $"member {name} does not let the operator in:"
-                    + $" {refusal}{(view.Auth is null ? "; set spec.auth to what was turned on there" : "")}"
+                    + $" {refusal}{(isManaged ? "" : "; set spec.auth to what was turned on there")}"
             );
         if (report is null)
             return new Health(MemberState.NotReady, Reason.Unreachable, $"member {name} does not answer the operator");

@@ -1,4 +1,3 @@
-using k8s;
 using k8s.Models;
 
 namespace Operator.Core;
@@ -55,63 +54,7 @@ static class InheritedMetadata
         };
     }
 
-    /// <summary>Null when every claim and Secret has what it inherits.</summary>
-    public static Decision Keep(Diagnosis diagnosis)
-    {
-        var view = diagnosis.View;
-        IEnumerable<IKubernetesObject<V1ObjectMeta>> items =
-        [
-            .. diagnosis.Members.Select(member => member.Claim).OfType<V1PersistentVolumeClaim>(),
-            .. view.Secrets.Where(view.Manages),
-        ];
-        return view.First(
-            items
-                .Where(item => item.Metadata.DeletionTimestamp is null)
-                .Select(item => Inherit(view, item))
-                .OfType<Step>()
-        ) ?? Decision.NothingToDo;
-    }
-
-    static Step.Inherit? Inherit(ClusterView view, IKubernetesObject<V1ObjectMeta> item)
-    {
-        var (labels, annotations) = Missing(view.Spec.InheritedMetadata, item.Metadata);
-        if (item is V1Secret && view.Status.ClusterToken is { } token && TokenOn(item.Metadata) != token)
-            annotations[Annotations.ClusterToken] = token;
-        return labels.Count + annotations.Count == 0
-            ? null
-            : new Step.Inherit(
-                item is V1Secret ? "Secret" : "PersistentVolumeClaim",
-                item.Metadata.Name,
-                item.Metadata.Uid,
-                labels,
-                annotations
-            );
-    }
-
-    /// <summary>A StoreRestore gives the cluster another token, and most Secrets are not written anew for it. With the
-    /// former one they would be nobody's once they lose their owner (<see cref="RetainedData"/>).</summary>
-    static string? TokenOn(V1ObjectMeta metadata) =>
-        metadata.Annotations is { } there && there.TryGetValue(Annotations.ClusterToken, out var token) ? token : null;
-
-    /// <summary>As a merge patch: null takes an entry away.</summary>
-    static (Dictionary<string, string?> Labels, Dictionary<string, string?> Annotations) Missing(
-        InheritedMetadataSpec? inherited,
-        V1ObjectMeta metadata
-    )
-    {
-        var before =
-            metadata.Annotations is { } there && there.TryGetValue(Annotations.Inherited, out var names)
-                ? names.Split(' ')
-                : [];
-        var labels = Difference("l:", inherited?.Labels, metadata.Labels, before);
-        var annotations = Difference("a:", inherited?.Annotations, metadata.Annotations, before);
-        var now = Names(inherited);
-        if (now != string.Join(' ', before))
-            annotations[Annotations.Inherited] = now.Length > 0 ? now : null;
-        return (labels, annotations);
-    }
-
-    static string Names(InheritedMetadataSpec? inherited) =>
+    public static string Names(InheritedMetadataSpec? inherited) =>
         string.Join(
             ' ',
             (inherited?.Labels?.Keys ?? [])
@@ -119,29 +62,4 @@ static class InheritedMetadata
                 .Concat((inherited?.Annotations?.Keys ?? []).Select(key => $"a:{key}"))
                 .Order(StringComparer.Ordinal)
         );
-
-    static Dictionary<string, string?> Difference(
-        string kind,
-        IReadOnlyDictionary<string, string>? wanted,
-        IDictionary<string, string>? there,
-        IReadOnlyList<string> before
-    )
-    {
-        var changes = new Dictionary<string, string?>(StringComparer.Ordinal);
-        foreach (
-            var name in before.Where(name => name.StartsWith(kind, StringComparison.Ordinal)).Select(name => name[2..])
-        )
-        {
-            if (wanted?.ContainsKey(name) != true && there?.ContainsKey(name) == true)
-                changes[name] = null;
-        }
-
-        foreach (var (name, value) in wanted ?? new Dictionary<string, string>())
-        {
-            if (there is null || !there.TryGetValue(name, out var present) || present != value)
-                changes[name] = value;
-        }
-
-        return changes;
-    }
 }

@@ -13,7 +13,7 @@ static class MemberListAgreement
 {
     /// <summary>The rule, which does nothing unless most members have the list that this pass goes by. Who only ends an
     /// operation needs none of them: that adds and removes nobody.</summary>
-    public static Func<Diagnosis, Decision> Needed(Func<Diagnosis, Decision> rule) =>
+    public static Func<Diagnosis, Decision?> Needed(Func<Diagnosis, Decision?> rule) =>
         diagnosis =>
         {
             var decision = rule(diagnosis);

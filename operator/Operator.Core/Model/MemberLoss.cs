@@ -78,7 +78,7 @@ public sealed record MemberLoss(Reason Reason, DateTime Since, string Message)
     /// </summary>
     static MemberLoss? Silent(V1Pod pod, DateTime? since)
     {
-        var container = pod.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == "store");
+        var container = PodHealth.StoreStatus(pod);
         return
             container is { Ready: true }
             && !KubeletWaits(pod)
@@ -95,4 +95,11 @@ public sealed record MemberLoss(Reason Reason, DateTime Since, string Message)
         || pod.Spec?.ReadinessGates?.Any(gate => Conditions.Find(pod, gate.ConditionType)?.Status != "True") == true;
 
     static DateTime? Transition(V1Pod pod, string type) => Conditions.Find(pod, type)?.LastTransitionTime;
+
+    /// <summary>When healing replaces the member.</summary>
+    public DateTime DueAt(HealingSpec healing)
+    {
+        var seconds = Reason == Reason.NodeLost ? healing.NodeLostAfterSeconds : healing.DiskLostAfterSeconds;
+        return Since > DateTime.MaxValue.AddSeconds(-seconds) ? DateTime.MaxValue : Since.AddSeconds(seconds);
+    }
 }

@@ -7,6 +7,8 @@ namespace Operator.Core;
 /// member can be taken for a new one.</summary>
 public readonly record struct MemberName(string Cluster, int Number) : IComparable<MemberName>
 {
+    internal const string PeerUrlFlag = "--initial-advertise-peer-urls=";
+
     public string Pod => $"{this}-0";
 
     public string Claim => $"data-{this}-0";
@@ -54,4 +56,13 @@ public readonly record struct MemberName(string Cluster, int Number) : IComparab
     public int CompareTo(MemberName other) => Number.CompareTo(other.Number);
 
     public override string ToString() => $"{Cluster}-{Number}";
+
+    /// <summary>The load balancer address that the member advertises; null if it has none, or none yet.</summary>
+    public string? ExternalAddress(StoreCluster cluster)
+    {
+        var name = ToString();
+        return cluster.Spec.Services.Members is null
+            ? null
+            : cluster.Status?.Members?.FirstOrDefault(member => member.Name == name)?.ExternalAddress;
+    }
 }

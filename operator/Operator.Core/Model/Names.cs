@@ -17,6 +17,9 @@ public static class Names
     public static string Network(string cluster) => cluster;
 
     public static string Monitor(string cluster) => cluster;
+
+    internal static bool IsAddress(string name) =>
+        Uri.CheckHostName(name) is UriHostNameType.IPv4 or UriHostNameType.IPv6;
 }
 
 public static class Ports
@@ -137,11 +140,12 @@ public static class ReservedNames
         name == Names.ClientService(cluster)
         || name == Names.PeerService(cluster)
         || name == Names.Budget(cluster)
-        || SystemUser.All.Any(login => name == login.SecretOf(cluster))
-        || name == CertificateNames.Operator(cluster)
-        || name == CertificateNames.Applications(cluster)
-        || TlsSides.All.Any(side => name == CertificateNames.Authority(cluster, side))
-        || CertificateNames.OwnerOf(cluster, name) is not null
+        || name == SecretNames.OperatorLogin(cluster)
+        || name == SecretNames.AgentLogin(cluster)
+        || name == SecretNames.Operator(cluster)
+        || name == SecretNames.Applications(cluster)
+        || TlsSides.All.Any(side => name == SecretNames.CA(cluster, side))
+        || SecretNames.OwnerOf(cluster, name) is not null
         || MemberName.Parse(cluster, name) is not null
         || MemberName.OfPod(cluster, name) is not null
         || MemberName.OfClaim(cluster, name) is not null;

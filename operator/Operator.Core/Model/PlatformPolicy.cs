@@ -27,7 +27,7 @@ public sealed record PlatformPolicy
 
     /// <summary>Null when the spec is allowed; otherwise which fields are not, and what to do.</summary>
     public string? Check(ClusterView view) =>
-        SpecValidation.Together(Issuer(view.Spec, TlsSide.Client), Issuer(view.Spec, TlsSide.Peer), Names(view));
+        SpecValidation.Together(Issuer(view.Spec, TlsSide.Client), Issuer(view.Spec, TlsSide.Peer), ExtraSans(view));
 
     /// <summary>Matches the normalized URL, because dot segments could leave an allowed path.</summary>
     internal bool AllowsPrivateAddress(string snapshotUrl) =>
@@ -59,9 +59,9 @@ public sealed record PlatformPolicy
 
     /// <summary>IP addresses never invalidate a spec: a Service gets its address only after the spec is applied. Until
     /// then, certificates omit them.</summary>
-    string? Names(ClusterView view) =>
+    string? ExtraSans(ClusterView view) =>
         (view.Spec.Tls.ExtraSans ?? [])
-            .Where(name => !CertificateNames.IsAddress(name))
+            .Where(name => !Names.IsAddress(name))
             .Select(name =>
                 Objection(view, name) is { } objection
                     ? $"spec.tls.extraSANs has \"{name}\", which {objection}; remove it"
@@ -75,14 +75,14 @@ public sealed record PlatformPolicy
     {
         if (SharedIssuer(view.Spec, TlsSide.Client) is null)
             return null;
-        if (CertificateNames.IsAddress(name))
+        if (Names.IsAddress(name))
             return IsOfOwnService(view, name) || DnsSuffixes?.Contains(name) == true
                 ? null
                 : "no Service of this StoreCluster has (--allowed-dns-suffixes)";
         if (IsOfAnotherNamespace(name, view.Namespace))
             return "is a name of another namespace";
         // The list also holds IP addresses, which do not restrict names.
-        var suffixes = DnsSuffixes?.Where(suffix => !CertificateNames.IsAddress(suffix)).ToList() ?? [];
+        var suffixes = DnsSuffixes?.Where(suffix => !Names.IsAddress(suffix)).ToList() ?? [];
         return suffixes.Count > 0 && !suffixes.Any(suffix => IsBelow(name, suffix))
             ? $"is not below {string.Join(" or ", suffixes)} (--allowed-dns-suffixes)"
             : null;

@@ -52,8 +52,7 @@ public static class PodHealth
             _ => false,
         };
 
-    public static bool Runs(V1Pod pod) =>
-        pod.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == "store")?.Started == true;
+    public static bool Runs(V1Pod pod) => StoreStatus(pod)?.Started == true;
 
     /// <summary>Whether it gets nowhere for a reason of its own: its image, its node, its end.</summary>
     public static bool CannotStart(V1Pod pod, MemberName member) =>
@@ -69,7 +68,7 @@ public static class PodHealth
             );
         if (pod.Metadata.DeletionTimestamp is not null)
             return new Health(MemberState.NotReady, Reason.PodTerminating, $"pod {member.Pod} is being deleted");
-        var container = pod.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == "store");
+        var container = StoreStatus(pod);
         if (StoreExit.DataLoss(container, member) is { } lost)
             return lost;
         if ((OfRestore(pod, member) ?? OfEtcdCopy(pod, member)) is { } beginning)
@@ -109,7 +108,7 @@ public static class PodHealth
         var unready = pod.Status?.ContainerStatuses?.Where(status => status is { Ready: false }).ToList();
         if (unready is not [var other, ..] || unready.Any(status => status.Name == "store"))
             return null;
-        var resources = other.Name == AgentContainer.Name ? "spec.backup.resources" : "its resources";
+        var resources = other.Name == ContainerNames.Agent ? "spec.backup.resources" : "its resources";
         var why = (other.State?.Terminated ?? other.LastState?.Terminated) is { } ended
             ? $"it {Ended(ended, resources)}{Tail(ended.Message)}"
             : other.State?.Waiting?.Message ?? other.State?.Waiting?.Reason ?? "it does not say why";
@@ -120,7 +119,7 @@ public static class PodHealth
     static Health? OfRestore(V1Pod pod, MemberName member)
     {
         if (
-            pod.Status?.InitContainerStatuses?.FirstOrDefault(status => status.Name == RestoreContainer.Name)
+            pod.Status?.InitContainerStatuses?.FirstOrDefault(status => status.Name == ContainerNames.Restore)
             is not { } restore
         )
             return null;
@@ -138,15 +137,15 @@ public static class PodHealth
     }
 
     static string? Words(V1ContainerStateTerminated restore, V1Pod pod) =>
-        pod.Spec?.InitContainers?.FirstOrDefault(container => container.Name == RestoreContainer.Name)?.VolumeMounts
+        pod.Spec?.InitContainers?.FirstOrDefault(container => container.Name == ContainerNames.Restore)?.VolumeMounts
             is { } mounts
         && restore.Message is { } message
-            ? BackupMounts.NameSecrets(message, mounts, pod.Spec.Volumes ?? [])
+            ? PodVolumes.NameSecrets(message, mounts, pod.Spec.Volumes ?? [])
             : restore.Message;
 
     /// <inheritdoc cref="OfRestore"/>
     static Health? OfEtcdCopy(V1Pod pod, MemberName member) =>
-        MigrationContainer.StatusOf(pod) switch
+        MigrationStatus(pod) switch
         {
             { State.Running: not null } => new Health(
                 MemberState.Starting,
@@ -204,7 +203,7 @@ public static class PodHealth
     /// <param name="before">The member's previous status.</param>
     public static Health KeepCause(Health health, V1Pod? pod, MemberName member, MemberStatus? before, DateTime now)
     {
-        var store = pod?.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == "store");
+        var store = StoreStatus(pod);
         return (before?.Reason, health.Reason) switch
         {
             (Reason.ImagePullFailed, Reason.ImagePullFailed) when store?.State?.Waiting?.Reason == "ImagePullBackOff" =>
@@ -264,4 +263,30 @@ public static class PodHealth
     /// <summary>A termination message may be the end of a log. Only its last line is quoted.</summary>
     internal static string Tail(string? text) =>
         string.IsNullOrWhiteSpace(text) ? "" : $": {text.Trim().Split('\n')[^1]}";
+
+    /// <summary>It runs the wanted template, and its kubelet has called it unready for all the time that the spec gives
+    /// it. One late answer to the operator, or a moment without a leader, says nothing of the template.</summary>
+    public static bool IsOverdue(Diagnosis diagnosis, MemberHealth member) =>
+        member is { Outdated: false, Ready: false, Pod: { Metadata.DeletionTimestamp: null } pod }
+        && FailingSince(pod, member.Health) is { } since
+        && diagnosis.View.ObservedAt - since >= TimeSpan.FromSeconds(diagnosis.View.Spec.Update.MemberTimeoutSeconds);
+
+    /// <summary>Added to every rejection of a pod, because Kubernetes gives the cause only as text.</summary>
+    public static string ResourceAdvice(V1PodSpec pod) =>
+        "for a ResourceQuota or LimitRange, set spec.resources"
+        + (
+            pod.Containers.Any(container => container.Name == ContainerNames.Agent)
+                ? $", and spec.backup.resources for container {ContainerNames.Agent}"
+                : ""
+        );
+
+    /// <summary>The status of the migrate init container; null if the pod has none or it has completed.</summary>
+    public static V1ContainerStatus? MigrationStatus(V1Pod? pod) =>
+        pod?.Status?.InitContainerStatuses?.FirstOrDefault(status => status.Name == ContainerNames.Migrate)
+            is { State.Terminated: not { ExitCode: 0 } } status
+            ? status
+            : null;
+
+    internal static V1ContainerStatus? StoreStatus(V1Pod? pod) =>
+        pod?.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == ContainerNames.Store);
 }

@@ -1,7 +1,7 @@
 namespace Operator.Core;
 
 /// <summary>A step that Kubernetes refused, or that somebody undoes each time. The rules below go on without it
-/// (<see cref="Need"/>).</summary>
+/// (<see cref="Blocking"/>).</summary>
 /// <param name="Since">When it was first refused, in the same words.</param>
 /// <param name="At">When it was last tried.</param>
 public sealed record RefusedStep(Reason Reason, string Why, DateTime Since, DateTime At)
@@ -11,8 +11,6 @@ public sealed record RefusedStep(Reason Reason, string Why, DateTime Since, Date
 
     /// <summary>Whether it was refused again and again.</summary>
     internal bool Lasts => At - Since >= Lasting;
-
-    internal Decision.Decline Decline => new(Reason, Why);
 
     internal bool IsDue(DateTime now) => ExponentialBackoff.IsOver(Since, At, now);
 }

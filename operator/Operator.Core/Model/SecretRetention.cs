@@ -10,8 +10,8 @@ namespace Operator.Core;
 public static class SecretRetention
 {
     public static bool Covers(string cluster, string secret) =>
-        secret == CertificateNames.Applications(cluster)
-        || TlsSides.All.Any(side => secret == CertificateNames.Authority(cluster, side));
+        secret == SecretNames.Applications(cluster)
+        || TlsSides.All.Any(side => secret == SecretNames.CA(cluster, side));
 
     /// <summary>Whether it is such a Secret, written by the operator, and has no owner.</summary>
     public static bool IsReleased(ClusterView view, IKubernetesObject<V1ObjectMeta> child) =>

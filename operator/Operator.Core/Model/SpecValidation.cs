@@ -5,14 +5,11 @@ namespace Operator.Core;
 public static class SpecValidation
 {
     /// <summary>Null if the spec is valid; otherwise the invalid fields and how to correct them.</summary>
-    public static string? Check(StoreCluster cluster) =>
-        cluster.Flaw
-        ?? Together(
-            TlsValidation.Check(cluster),
-            BootstrapLatch.Check(cluster),
-            ContainerResources.CheckMemoryLimit(cluster.Spec),
-            UpdateWindows.Check(cluster.Spec.Update)
-        );
+    public static string? Check(ClusterView view) => Check(view.Features, view.Cluster) ?? view.Platform.Check(view);
+
+    /// <summary>Without the operator's <see cref="PlatformPolicy"/>.</summary>
+    public static string? Check(IEnumerable<Feature> features, StoreCluster cluster) =>
+        cluster.Flaw ?? Together(features.SelectMany(feature => feature.Validate(cluster)));
 
     /// <summary>All that is wrong at once: people correct a file once and not five times.</summary>
     internal static string? Together(params IEnumerable<string?> mistakes)

@@ -44,7 +44,7 @@ public sealed record WarningEvent(string Uid, string EventReason, string Message
             Reason.PodMissing when Of(all, set, "FailedCreate") is { } said => new Health(
                 MemberState.Failed,
                 Reason.PodRejected,
-                $"pod {member.Pod} is rejected ({ContainerResources.Advice(set.Spec.Template.Spec)}): {said}"
+                $"pod {member.Pod} is rejected ({PodHealth.ResourceAdvice(set.Spec.Template.Spec)}): {said}"
             ),
             Reason.Unschedulable
             or Reason.Starting

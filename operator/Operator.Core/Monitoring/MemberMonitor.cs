@@ -60,22 +60,22 @@ public static class MemberMonitor
     /// <summary>
     /// Makes it, or takes it away when it is wanted no more. That there may be one is journalled before it is made.
     /// </summary>
-    public static Decision Keep(Diagnosis diagnosis)
+    public static Decision? Keep(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         var wanted = view.Spec.Monitoring.Mode == MonitoringSpec.PodMonitor;
         var known = view.Status.Journal?.Monitored == true;
         if (!wanted && !known)
-            return Decision.NothingToDo;
-        if (view.MonitorRefused is { } refused)
+            return null;
+        if (view.Monitoring.ReadError is { } refused)
             return new Decision.Decline(Reason.PodMonitorUnreadable, refused);
         if (!known)
-            return new Decision.Act(new Step.NoteMonitor(Monitored: true));
+            return new NoteMonitor(Monitored: true);
         if (!wanted)
-            return view.Monitor is null
-                ? new Decision.Act(new Step.NoteMonitor(Monitored: null))
-                : new Decision.Act(new Step.Delete(view.Monitor));
-        return ObjectRules.Keep(Build(view.Cluster), view.Monitor is { } there ? [there] : []) ?? Decision.NothingToDo;
+            return view.Monitoring.PodMonitor is { } unwanted
+                ? new Step.Delete(unwanted)
+                : new NoteMonitor(Monitored: null);
+        return ChildObject.Keep(Build(view.Cluster), view.Monitoring.PodMonitor is { } there ? [there] : []);
     }
 }
 

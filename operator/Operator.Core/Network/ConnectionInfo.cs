@@ -25,6 +25,6 @@ static class ConnectionInfo
 
     public static string? SecretName(ClusterView view) =>
         view.Spec.Issuer(TlsSide.Client).Provided is null && ClientModes.ClientScheme(view) == "https"
-            ? CertificateNames.Applications(view.Name)
+            ? SecretNames.Applications(view.Name)
             : null;
 }

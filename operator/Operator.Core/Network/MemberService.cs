@@ -20,14 +20,6 @@ static class MemberService
             ? MemberName.Parse(cluster, service[..^Suffix.Length])
             : null;
 
-    /// <summary>
-    /// What the member advertises beside its name in Kubernetes; null when it has no such address, or none yet.
-    /// </summary>
-    public static string? AddressOf(StoreCluster cluster, MemberName member) =>
-        cluster.Spec.Services.Members is null
-            ? null
-            : cluster.Status?.Members?.FirstOrDefault(one => one.Name == member.ToString())?.ExternalAddress;
-
     /// <summary>As the Service has it now.</summary>
     public static string? Seen(ClusterView view, MemberName member) =>
         view
@@ -37,23 +29,23 @@ static class MemberService
             ?.ToLowerInvariant();
 
     public static bool IsAwaited(ClusterView view, MemberName member) =>
-        view.Spec.Services.Members is not null && AddressOf(view.Cluster, member) is null;
+        view.Spec.Services.Members is not null && member.ExternalAddress(view.Cluster) is null;
 
     public static Decision.Decline Awaited(MemberName member) =>
         new(Reason.AddressPending, $"Service {NameOf(member)} has no address yet; a load balancer has to give it one");
 
-    public static Decision Keep(Diagnosis diagnosis)
+    public static Decision? Keep(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         var members = view.Spec.Services.Members is null
             ? []
             : diagnosis
                 .Members.Where(member =>
-                    member.Health.State != MemberState.Leaving && !ObjectRules.IsUnwanted(diagnosis, member)
+                    member.Health.State != MemberState.Leaving && !MembershipRules.IsUnwanted(diagnosis, member)
                 )
                 .Select(member => member.Name)
                 .ToList();
-        var missing = members.Select(member => ObjectRules.Keep(Build(view, member), view.Services)?.Step);
+        var missing = members.Select(member => ChildObject.Keep(Build(view, member), view.Services)?.Step);
         if (view.First(missing.OfType<Step>()) is { } apply)
             return apply;
         if (
@@ -65,9 +57,9 @@ static class MemberService
             ) is
             { } left
         )
-            return new Decision.Act(new Step.Delete(left));
+            return new Step.Delete(left);
         if (members.Where(member => IsAwaited(view, member)).Cast<MemberName?>().FirstOrDefault() is not { } waiting)
-            return Decision.NothingToDo;
+            return null;
         var decline = Awaited(waiting);
         return view.Formed ? decline : new Decision.Halt(decline.Reason, decline.Message);
     }

@@ -19,14 +19,11 @@ namespace Operator.Core;
 /// </remarks>
 static class RepairRules
 {
-    /// <summary>How long after the end of its grace period a lost member's pod is waited for.</summary>
-    static readonly TimeSpan EndMargin = TimeSpan.FromSeconds(10);
-
-    public static Decision Begin(Diagnosis diagnosis)
+    public static Decision? Begin(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (
-            view.Approved is not { Status: { Member: { } name, EpochAfter: { } next } approved } restore
+            view.Restore.Approved is not { Status: { Member: { } name, EpochAfter: { } next } approved } restore
             || next != view.Epoch + 1
             || approved.ClusterUid != view.Cluster.Metadata.Uid
             || !view.Formed
@@ -34,7 +31,7 @@ static class RepairRules
             || view.Membership is not null
             || diagnosis.Find(name) is not { Claim: not null } chosen
         )
-            return Decision.NothingToDo;
+            return null;
         if (Endangered(diagnosis, chosen) is { } endangered)
             return new Decision.Decline(Reason.VolumeDeleting, endangered);
         // Who was asked for answered when that was confirmed. By now its volume may be a new one, and empty. Those that
@@ -45,27 +42,22 @@ static class RepairRules
                 $"{chosen.Health.Message}. {name} has to answer first. If it does not come back, delete the"
                     + " StoreRestore, and make another with another member"
             );
-        return new Decision.Act(
-            new Step.BeginRepair(
-                new RepairStatus
-                {
-                    Name = restore.Metadata.Name,
-                    Uid = restore.Metadata.Uid,
-                    Member = name,
-                    Lost =
-                    [
-                        .. diagnosis.Members.Select(member => member.Name.ToString()).Where(member => member != name),
-                    ],
-                    StartedAt = view.ObservedAt,
-                }
-            )
+        return new BeginRepair(
+            new RepairStatus
+            {
+                Name = restore.Metadata.Name,
+                Uid = restore.Metadata.Uid,
+                Member = name,
+                Lost = [.. diagnosis.Members.Select(member => member.Name.ToString()).Where(member => member != name)],
+                StartedAt = view.ObservedAt,
+            }
         );
     }
 
     /// <summary>How to keep the data of the last that has it. The claims of lost members say whose data they hold. If
     /// this one did not say it as well, the cluster would go on without it.</summary>
     const string MakeAnew =
-        $"save the YAML of that claim, {VolumeRules.Keep}, delete the StoreCluster, {VolumeRules.Free}, make the claim"
+        $"save the YAML of that claim, {ClaimState.RetainAdvice}, delete the StoreCluster, {ClaimState.ReleaseAdvice}, make the claim"
         + " anew for that volume with the same labels and annotations, and apply the StoreCluster again";
 
     /// <summary>Which data would go with the pods that a repair ends, and how to go on; null when none would. Somebody
@@ -74,20 +66,20 @@ static class RepairRules
     static string? Endangered(Diagnosis diagnosis, MemberHealth chosen)
     {
         // Also when its pod is ending already: who forced that would have the repair go on with an empty volume.
-        if (VolumeRules.LostForGood(diagnosis.View, chosen, "a repair") is not null)
+        if (ClaimState.LostForGood(diagnosis.View, chosen, "a repair") is not null)
             return $"somebody deleted volume claim {chosen.Name.Claim}, which goes with its data as soon as pod"
                 + $" {chosen.Name.Pod} stops, and {chosen.Name} has to restart to go on alone. Delete the StoreRestore,"
                 + $" and make another with another member. If there is none, {MakeAnew}";
         return diagnosis
-            .Members.Select(member => VolumeRules.LostForGood(diagnosis.View, member, "a repair"))
+            .Members.Select(member => ClaimState.LostForGood(diagnosis.View, member, "a repair"))
             .FirstOrDefault(lost => lost is not null);
     }
 
-    public static Decision Go(Diagnosis diagnosis)
+    public static Decision? Go(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Status.Repair is not { } repair || diagnosis.Find(repair.Member) is not { } member)
-            return Decision.NothingToDo;
+            return null;
         if (repair.CompletedAt is not null)
             return Release(diagnosis, member);
         if (Retire(diagnosis, repair) is { } retire)
@@ -96,7 +88,7 @@ static class RepairRules
         if ((servesAlone || HasRunForced(member, repair)) && MarkLost(view, repair) is { } mark)
             return mark;
         if (servesAlone)
-            return new Decision.Act(new Step.FinishRepair());
+            return new FinishRepair();
         return Give(diagnosis, member, BootstrapMode.Forced(member.Name, view.Namespace))
             ?? (
                 member.Pod is { Metadata.DeletionTimestamp: null } pod && !IsForced(pod)
@@ -116,10 +108,10 @@ static class RepairRules
 
     /// <summary>Takes the flag away before anybody joins: a container that is started again with it would remove
     /// them.</summary>
-    static Decision Release(Diagnosis diagnosis, MemberHealth member)
+    static Decision? Release(Diagnosis diagnosis, MemberHealth member)
     {
         if (member.Pod is not { } pod || !IsForced(pod))
-            return Decision.NothingToDo;
+            return null;
         return Give(diagnosis, member, BootstrapMode.Sealed(member.Name, diagnosis.View.Namespace))
             ?? (
                 pod.Metadata.DeletionTimestamp is null
@@ -130,14 +122,14 @@ static class RepairRules
 
     static Decision.Act? Give(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
         member.Set is null || BootstrapMode.Of(member.Set) != mode || Drift.IsOn(member.Set)
-            ? new Decision.Act(new Step.Apply(DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.Set)))
+            ? new Step.Apply(DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.Set))
             : null;
 
     /// <summary>It is the last that has the data.</summary>
     static Decision Restart(MemberHealth member, V1Pod pod, string why) =>
-        VolumeRules.LostWithPod(member) is { } lost
+        ClaimState.LostWithPod(member) is { } lost
             ? new Decision.Halt(Reason.VolumeDeleting, $"{lost}, so it is not restarted. To go on, {MakeAnew}")
-            : new Decision.Act(new Step.DeletePod(pod.Metadata.Name, pod.Metadata.Uid, why));
+            : new Step.DeletePod(pod, why);
 
     /// <summary>Null when nothing of the lost members runs.</summary>
     static Decision? Retire(Diagnosis diagnosis, RepairStatus repair)
@@ -145,24 +137,10 @@ static class RepairRules
         var lost = (repair.Lost ?? []).Select(diagnosis.Find).OfType<MemberHealth>().ToList();
         // All of them first: their pods' time to end runs at once.
         if (lost.FirstOrDefault(member => member.Set is { Metadata.DeletionTimestamp: null }) is { Set: { } set } kept)
-            return new Decision.Act(new Step.DeleteStatefulSet(kept.Name, set.Metadata.Uid));
-        if (lost.FirstOrDefault(member => member.Pod is not null) is { Pod: { } pod } running)
-        {
-            // A silent node hears of no deletion, however long one waits.
-            var isUnheard =
-                running.Loss?.Reason == Reason.NodeLost
-                || (pod.Metadata.DeletionTimestamp is { } due && diagnosis.View.ObservedAt - due >= EndMargin);
-            return isUnheard
-                ? new Decision.Act(
-                    new Step.DeletePod(pod.Metadata.Name, pod.Metadata.Uid, "its node does not confirm that it ended")
-                    {
-                        Force = true,
-                    }
-                )
-                : new Decision.Halt(Reason.PodTerminating, $"waiting for pod {pod.Metadata.Name} to end");
-        }
-
-        return null;
+            return new Step.DeleteStatefulSet(kept.Name, set.Metadata.Uid);
+        return lost.FirstOrDefault(member => member.Pod is not null) is { Pod: { } pod } running
+            ? PodRemoval.Await(diagnosis.View, pod, isNodeLost: running.Loss?.Reason == Reason.NodeLost)
+            : null;
     }
 
     /// <summary>Null when nobody can take the lost members' volumes for members' any more.</summary>
@@ -177,7 +155,7 @@ static class RepairRules
             && repair.Lost?.Any(name => $"data-{name}-0" == claim.Metadata.Name) == true
             && VolumeIdentity.Of(claim)?.IsRemoved != true
         );
-        return claim is null ? null : new Decision.Act(new Step.MarkClaim(claim.Metadata.Name, mark));
+        return claim is null ? null : new Step.MarkClaim(claim.Metadata.Name, mark);
     }
 
     /// <summary>Whether its log may be without the others. That the kubelet calls it started may come minutes

@@ -112,7 +112,7 @@ static class RepairRun
                 )
                 : status with
                 {
-                    Message = seen.Blocked?.FirstOrDefault(blocked => blocked.Rule == RuleId.Repair)
+                    Message = seen.Blocked?.FirstOrDefault(blocked => blocked.IsFrom(RestoreFeature.Repair))
                         is { Message: { } awaited }
                         ? $"nothing was changed yet: {awaited}"
                         : $"the StoreCluster is about to go on with {status.Member} alone",
@@ -123,7 +123,7 @@ static class RepairRun
             return status with
             {
                 Message = seen.Blocked?.FirstOrDefault(blocked =>
-                    blocked is { Rule: RuleId.Force, Reason: Reason.DiskLost or Reason.VolumeDeleting }
+                    blocked.IsFrom(RestoreFeature.Force) && blocked.Reason is Reason.DiskLost or Reason.VolumeDeleting
                 )
                     is { Message: { } hindrance }
                     ? hindrance

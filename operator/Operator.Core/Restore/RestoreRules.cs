@@ -20,25 +20,22 @@ namespace Operator.Core;
 /// </remarks>
 static class RestoreRules
 {
-    /// <summary>How long after the end of its grace period an old member's pod is waited for.</summary>
-    static readonly TimeSpan EndMargin = TimeSpan.FromSeconds(10);
-
     /// <summary>How long it holds that Kubernetes would take one more volume claim. It counts from the beginning of the
     /// pass that asked, and a pass may take a minute.</summary>
     static readonly TimeSpan AskAgain = TimeSpan.FromMinutes(2);
 
-    public static Decision Begin(Diagnosis diagnosis)
+    public static Decision? Begin(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.Approved is not { Status: { EpochAfter: { } next, Source: { } source } approved } restore)
-            return Decision.NothingToDo;
+        if (view.Restore.Approved is not { Status: { EpochAfter: { } next, Source: { } source } approved } restore)
+            return null;
         // Epochs begin anew with a StoreCluster of the same name: what was confirmed for the one before is not for it.
         if (next == view.Epoch + 1 && approved.ClusterUid == view.Cluster.Metadata.Uid)
         {
             // The old volumes are to be there until the new epoch serves, and these would go when it begins.
             if (
                 view.Formed
-                && diagnosis.Members.Select(VolumeRules.LostWithPod).OfType<string>().FirstOrDefault() is { } lost
+                && diagnosis.Members.Select(ClaimState.LostWithPod).OfType<string>().FirstOrDefault() is { } lost
             )
                 return new Decision.Decline(
                     Reason.VolumeDeleting,
@@ -49,20 +46,20 @@ static class RestoreRules
             if (
                 view.Formed
                 && diagnosis
-                    .Members.Select(member => VolumeRules.LostForGood(view, member, "a restore"))
+                    .Members.Select(member => ClaimState.LostForGood(view, member, "a restore"))
                     .FirstOrDefault(lost => lost is not null)
                     is { } forgotten
             )
                 return new Decision.Decline(Reason.VolumeDeleting, forgotten);
-            return view.ObservedAt - view.VolumeAcceptedAt < AskAgain
-                ? new Decision.Act(new Step.BeginRestoration(source, Begun(view, restore, approved)))
-                : new Decision.Act(new Step.TryVolume(NextVolume(view)));
+            return view.ObservedAt - view.Restore.VolumeAcceptedAt < AskAgain
+                ? new BeginRestoration(source, Begun(view, restore, approved))
+                : new TryVolume(NextVolume(view));
         }
 
         // Status was lost in between; token and epoch were found on the new seed's StatefulSet.
         return next == view.Epoch && view.Status.Restoration is null && view.Status.ClusterToken == restore.Metadata.Uid
-            ? new Decision.Act(new Step.ResumeRestoration(source, Resumed(view, restore, approved)))
-            : Decision.NothingToDo;
+            ? new ResumeRestoration(source, Resumed(view, restore, approved))
+            : null;
     }
 
     /// <summary>As the next member's StatefulSet has Kubernetes make it.</summary>
@@ -76,11 +73,11 @@ static class RestoreRules
     }
 
     /// <summary>The old epoch's members: their StatefulSets, then the end of their pods.</summary>
-    public static Decision Retire(Diagnosis diagnosis)
+    public static Decision? Retire(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Status.Restoration is null)
-            return Decision.NothingToDo;
+            return null;
         var former =
             from set in view.StatefulSets
             where view.Owns(set) && set.Metadata.DeletionTimestamp is null
@@ -90,44 +87,31 @@ static class RestoreRules
         if (view.First(former) is { } delete)
             return delete;
 
-        if (
-            view.Pods.FirstOrDefault(pod => view.IsRetired(MemberName.OfPod(view.Name, pod.Metadata.Name)))
-            is not { } left
-        )
-            return Decision.NothingToDo;
-        // Its node may never answer. No Service leads to it any more.
-        return left.Metadata.DeletionTimestamp is { } due && view.ObservedAt - due >= EndMargin
-            ? new Decision.Act(
-                new Step.DeletePod(left.Metadata.Name, left.Metadata.Uid, "its node does not confirm that it ended")
-                {
-                    Force = true,
-                }
-            )
-            : new Decision.Halt(
-                Reason.PodTerminating,
-                $"waiting for pod {left.Metadata.Name} of the former epoch to end"
-            );
+        var left = view.Pods.FirstOrDefault(pod => view.IsRetired(MemberName.OfPod(view.Name, pod.Metadata.Name)));
+        return left is null ? null : PodRemoval.Await(view, left, whose: " of the former epoch");
     }
 
-    /// <summary>Whether status has yet to say that the old epoch's volumes stay for good. Who asks for deletion later
-    /// means members that leave from then on.</summary>
-    public static bool KeepsFormer(ClusterView view) =>
-        view is { Formed: true, Status.Restoration.Retired.Count: > 0 }
-        && view.Spec.Storage.RetentionPolicy.WhenScaled != RetentionPolicySpec.Delete;
+    /// <summary>Records that the old epoch's volumes are retained for good. A later change to Delete applies only to
+    /// members that leave afterwards.</summary>
+    public static Decision? KeepVolumes(Diagnosis diagnosis) =>
+        diagnosis.View is { Formed: true, Status.Restoration.Retired.Count: > 0 } view
+        && view.Spec.Storage.RetentionPolicy.WhenScaled != RetentionPolicySpec.Delete
+            ? new KeepRetired()
+            : null;
 
     /// <summary>The old epoch's volumes, once nobody can want to go back to them.</summary>
-    public static Decision Volumes(Diagnosis diagnosis)
+    public static Decision? Volumes(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Spec.Storage.RetentionPolicy.WhenScaled != RetentionPolicySpec.Delete)
-            return Decision.NothingToDo;
+            return null;
         var left =
             from claim in view.Claims
             where claim.Metadata.DeletionTimestamp is null && DataSafety.IsGivenUp(view, claim)
             let member = MemberName.OfClaim(view.Name, claim.Metadata.Name)
             where member is not null
             select new Step.DeleteClaim(member.Value, claim.Metadata.Name, claim.Metadata.Uid);
-        return view.First(left) ?? Decision.NothingToDo;
+        return view.First(left);
     }
 
     static RestorationStatus Begun(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)

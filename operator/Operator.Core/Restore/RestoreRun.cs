@@ -297,7 +297,13 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
     /// <summary>What comes before it, where the StoreCluster's rules say that something does.</summary>
     static string Ahead(StoreRestore restore, StoreClusterStatus seen) =>
         seen.Blocked?.FirstOrDefault(blocked =>
-            blocked.Rule is RuleId.Validate or RuleId.Ownership or RuleId.Identity or RuleId.Token or RuleId.Restore
+            blocked.IsFrom(
+                LifecycleFeature.Validation,
+                LifecycleFeature.Ownership,
+                LifecycleFeature.Identity,
+                BootstrapFeature.Token,
+                RestoreFeature.Begin
+            )
         )
             is { Message: { } message }
             ? $"StoreCluster {restore.Spec.Cluster} cannot be taken back yet: {message}"

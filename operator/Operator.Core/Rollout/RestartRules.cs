@@ -9,7 +9,7 @@ static class RestartRules
     /// that could not be pulled, which no StatefulSet does by itself. Not being ready is not enough: a member that
     /// missed one answer to the operator, or that takes part in an election, serves again in a moment, and restarting
     /// it would take the quorum away from a cluster that has just lost one.</summary>
-    public static Decision RestartStuckPod(Diagnosis diagnosis)
+    public static Decision? RestartStuckPod(Diagnosis diagnosis)
     {
         if (RolloutThrottle.Correct(diagnosis) is { } correct)
             return correct;
@@ -22,16 +22,14 @@ static class RestartRules
             )
             .ToList();
         // Its StatefulSet has been restored, possibly to a template that is held back. That one is what it needs.
-        if (stuck.Find(member => member.HasForeignPod && VolumeRules.LostWithPod(member) is null) is { Pod: { } pod })
-            return new Decision.Act(
-                new Step.DeletePod(pod.Name(), pod.Uid(), "its template was edited, and it is stuck")
-            );
+        if (stuck.Find(member => member.HasForeignPod && ClaimState.LostWithPod(member) is null) is { Pod: { } pod })
+            return new Step.DeletePod(pod, "its template was edited, and it is stuck");
         // No template helps an empty disk, and one that does not start would hide it from the Heal rule.
         return
             stuck.Find(member => member.Loss?.Reason != Reason.DiskLost && StagedTemplate.MayHelp(diagnosis, member))
                 is { } old
             ? StagedTemplate.Restart(diagnosis, old, "it runs an older template and is stuck")
-            : Decision.NothingToDo;
+            : null;
     }
 
     /// <summary>The StoreCluster's restart request, once every member has restarted for it and is ready.</summary>
@@ -55,7 +53,7 @@ static class RestartRules
     /// <summary>One pod at a time, and only while every voter serves and has served for a while. A leader hands over
     /// first and gets its template then: handing over may be refused for a while, and the shorter a serving member has
     /// a template that nobody has tried, the better.</summary>
-    public static Decision Roll(Diagnosis diagnosis)
+    public static Decision? Roll(Diagnosis diagnosis)
     {
         var outdated = diagnosis.Members.Where(member => member is { Outdated: true, Ready: true }).ToList();
         var rollout = RolloutThrottle.Decide(diagnosis);
@@ -74,7 +72,7 @@ static class RestartRules
             return closed;
         if (Soaking(diagnosis) is { } soaking)
             return soaking;
-        if ((rollout ?? VolumeRules.Growing(diagnosis)) is { } later)
+        if ((rollout ?? QuotaGrowth.Growing(diagnosis)) is { } later)
             return later;
         var next = Next(diagnosis, outdated);
         if (MemberService.IsAwaited(diagnosis.View, next.Name))
@@ -93,7 +91,7 @@ static class RestartRules
             && diagnosis.Voters.Count() > 1
             && MembershipRules.HandOver(diagnosis, next) is { } handOver
         )
-            return new Decision.Act(handOver);
+            return handOver;
         return StagedTemplate.Restart(
             diagnosis,
             next,
@@ -121,19 +119,16 @@ static class RestartRules
     static Decision Wait(Diagnosis diagnosis, MemberHealth waiting)
     {
         var update = diagnosis.View.Spec.Update;
-        if (!Overdue(diagnosis, waiting))
+        if (!PodHealth.IsOverdue(diagnosis, waiting))
             return new Decision.Decline(Reason.MemberNotReady, waiting.Health.Message);
         if (
             update.OnFailure == UpdateSpec.Retry
             && CanBeSpared(diagnosis, waiting)
-            && VolumeRules.LostWithPod(waiting) is null
+            && ClaimState.LostWithPod(waiting) is null
         )
-            return new Decision.Act(
-                new Step.DeletePod(
-                    waiting.Pod!.Metadata.Name,
-                    waiting.Pod.Metadata.Uid,
-                    $"it did not serve within {update.MemberTimeoutSeconds} s of its restart"
-                )
+            return new Step.DeletePod(
+                waiting.Pod!,
+                $"it did not serve within {update.MemberTimeoutSeconds} s of its restart"
             );
         return new Decision.Decline(
             Reason.UpdateFailed,
@@ -142,20 +137,13 @@ static class RestartRules
         );
     }
 
-    /// <summary>It runs the wanted template, and its kubelet has called it unready for all the time that the spec gives
-    /// it. One late answer to the operator, or a moment without a leader, says nothing of the template.</summary>
-    public static bool Overdue(Diagnosis diagnosis, MemberHealth member) =>
-        member is { Outdated: false, Ready: false, Pod: { Metadata.DeletionTimestamp: null } pod }
-        && PodHealth.FailingSince(pod, member.Health) is { } since
-        && diagnosis.View.ObservedAt - since >= TimeSpan.FromSeconds(diagnosis.View.Spec.Update.MemberTimeoutSeconds);
-
-    static Decision RolledBack(Diagnosis diagnosis) =>
-        Rollback.IsInForce(diagnosis.View)
+    static Decision? RolledBack(Diagnosis diagnosis) =>
+        EffectiveSpec.IsRolledBack(diagnosis.View)
             ? new Decision.Decline(
                 Reason.RolledBack,
                 $"{diagnosis.View.Status.Update!.Message}; the former template is back until the spec changes"
             )
-            : Decision.NothingToDo;
+            : null;
 
     static Decision.Decline? Soaking(Diagnosis diagnosis)
     {

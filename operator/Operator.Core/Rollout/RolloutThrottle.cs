@@ -20,8 +20,8 @@ public static class RolloutThrottle
         // The limit is for what a new operator brings, not for what a user has requested or edited.
         if (diagnosis.Members.Any(member => member.IsRestartRequested || member.HasForeignPod))
             return null;
-        if (view.HasTurn)
-            return hasNewImage ? new Decision.Act(new Step.TakeDefaultImage(view.DefaultImage)) : null;
+        if (view.Rollout.IsAdmitted)
+            return hasNewImage ? new TakeDefaultImage(view.DefaultImage) : null;
         // Half of a cluster is not left behind, whoever forgot its turn.
         if (outdated && (diagnosis.Members.Any(member => !member.Outdated) || !IsOperators(view)))
             return null;
@@ -42,17 +42,17 @@ public static class RolloutThrottle
         return
             HasNewImage(view)
             && view.Status.Update?.StableImage != view.Image
-            && !Rollback.IsInForce(view)
+            && !EffectiveSpec.IsRolledBack(view)
             && diagnosis.Members.Any(member =>
                 member is { Outdated: false, Loss: null, Pod: { } pod }
                 && PodHealth.Of(pod, member.Name).State == MemberState.Failed
             )
-            ? new Decision.Act(new Step.TakeDefaultImage(view.DefaultImage))
+            ? new TakeDefaultImage(view.DefaultImage)
             : null;
     }
 
     static bool HasNewImage(ClusterView view) => view.Image != StoreImage.Of(view.Spec, view.DefaultImage);
 
     /// <summary>The spec is what all served from last, so it is not for its sake that pods are to be others.</summary>
-    static bool IsOperators(ClusterView view) => Rollback.IsStable(view) && !Rollback.IsInForce(view);
+    static bool IsOperators(ClusterView view) => EffectiveSpec.IsStable(view) && !EffectiveSpec.IsRolledBack(view);
 }

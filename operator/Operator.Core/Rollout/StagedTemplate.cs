@@ -19,7 +19,7 @@ static class StagedTemplate
     /// the pod. In between the pod may go by itself: then its turn was a little early.</summary>
     public static Decision Restart(Diagnosis diagnosis, MemberHealth member, string why)
     {
-        if (VolumeRules.LostWithPod(member) is { } lost)
+        if (ClaimState.LostWithPod(member) is { } lost)
             return new Decision.Decline(Reason.VolumeDeleting, $"{lost}, so it is not restarted");
         if (CertificateRules.Unmountable(diagnosis, member) is { } flaw)
             return new Decision.Decline(flaw.Reason, flaw.Message);
@@ -30,8 +30,8 @@ static class StagedTemplate
             member.Set
         );
         return PodDryRun.Of(diagnosis.View, member, rendered)
-            ?? ObjectRules.Keep(rendered, [member.Set!])
-            ?? new Decision.Act(new Step.DeletePod(member.Pod!.Metadata.Name, member.Pod.Metadata.Uid, why));
+            ?? ChildObject.Keep(rendered, [member.Set!])
+            ?? new Step.DeletePod(member.Pod!, why);
     }
 
     /// <summary>Whether a StatefulSet keeps its template, and everything else that it was made with, until somebody
@@ -52,7 +52,7 @@ static class StagedTemplate
     ///   3. with the same image it would fail as well, and two members would be left until somebody corrects the spec.
     /// </remarks>
     public static V1StatefulSet Again(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
-        Rollback.Former(diagnosis.View, member.Wanted) is not null
+        EffectiveSpec.Former(diagnosis.View, member.Wanted) is not null
         && member.Running != member.Wanted
         && !diagnosis.Members.Any(other => other is { HasWantedTemplate: true, Outdated: false, Ready: true })
             ? DesiredStatefulSet.Former(diagnosis.View, member.Name, mode, set: null)
@@ -61,7 +61,7 @@ static class StagedTemplate
     /// <summary>For a StatefulSet that has drifted while it waits for its turn: the template from which all members
     /// last served, so that correcting drift does not spread an update that is failing.</summary>
     public static V1StatefulSet Previous(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
-        Rollback.Former(diagnosis.View, member.Wanted) is not null && member.Running != member.Wanted
+        EffectiveSpec.Former(diagnosis.View, member.Wanted) is not null && member.Running != member.Wanted
             ? DesiredStatefulSet.Former(diagnosis.View, member.Name, mode, member.Set)
             : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.Set);
 
@@ -70,7 +70,7 @@ static class StagedTemplate
     public static V1StatefulSet Sealing(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
         BootstrapMode.Of(member.Set!) != mode
         && member.Held is { } held
-        && held == Rollback.Former(diagnosis.View, member.Wanted)
+        && held == EffectiveSpec.Former(diagnosis.View, member.Wanted)
             ? DesiredStatefulSet.Former(diagnosis.View, member.Name, mode, member.Set)
             : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.Set);
 
@@ -99,7 +99,7 @@ static class StagedTemplate
     /// none is made shows after a while.</summary>
     static bool IsComingBack(Diagnosis diagnosis, MemberHealth member) =>
         member.Held is { } held
-        && held == Rollback.Former(diagnosis.View, member.Wanted)
+        && held == EffectiveSpec.Former(diagnosis.View, member.Wanted)
         && (
             member.Pod is not null
             || diagnosis.View.ObservedAt - member.Set!.Metadata.CreationTimestamp < PodHealth.StuckAfter
@@ -121,7 +121,7 @@ static class StagedTemplate
             ? !others.Any(other => other.Pod is { } pod && PodHealth.CannotStart(pod, other.Name))
             : !IsRunByOthers(diagnosis, member, member.Running)
                 || others.All(other =>
-                    other.Pod is { } pod && PodHealth.Runs(pod) && !RestartRules.Overdue(diagnosis, other)
+                    other.Pod is { } pod && PodHealth.Runs(pod) && !PodHealth.IsOverdue(diagnosis, other)
                 );
     }
 

@@ -7,7 +7,9 @@ static class UpdatePendingCondition
     public static ConditionValue? Judge(Diagnosis diagnosis, Plan plan)
     {
         var outdated = diagnosis.Members.Where(member => member.Outdated).Select(member => member.Name).ToList();
-        var reason = plan.Blocked.FirstOrDefault(blocked => blocked.Rule is RuleId.Roll or RuleId.Pause)?.Reason;
+        var reason = plan
+            .Blocked.FirstOrDefault(blocked => blocked.IsFrom(RolloutFeature.Roll, LifecycleFeature.Pause))
+            ?.Reason;
         return outdated.Count == 0
             ? null
             : new("True", reason ?? Reason.Updating, $"members with an outdated pod: {string.Join(", ", outdated)}");

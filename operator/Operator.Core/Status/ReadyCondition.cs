@@ -35,11 +35,14 @@ static class ReadyCondition
         if (QuorumLoss.Describe(diagnosis) is { } lost)
             return Not(Reason.QuorumLost, lost);
         // All members may be ready and still serve different data.
-        if (GuardRules.ClusterIdConflict(diagnosis) is Decision.Halt conflict)
-            return Not(conflict.Reason, conflict.Message);
+        if (ClusterIdentity.Conflict(diagnosis) is { } conflict)
+            return Not(Reason.ClusterIdConflict, conflict);
         if (
             plan.Halt is { } halt
-            && (halt.Reason.Class == ReasonClass.NeedsAction || (!diagnosis.View.Formed && halt.Rule != RuleId.Form))
+            && (
+                halt.Reason.Class == ReasonClass.NeedsAction
+                || (!diagnosis.View.Formed && !halt.IsFrom(BootstrapFeature.Form))
+            )
         )
             return Not(halt.Reason, halt.Message!);
         if (diagnosis.Members.FirstOrDefault(member => member.Health.State == MemberState.Failed) is { } failed)
@@ -133,7 +136,7 @@ static class ReadyCondition
             return Not(Reason.Updating, $"pod {outdated.Name.Pod} still runs the previous template");
         if (AuthReadyCondition.Missing(diagnosis) is { } auth)
             return auth with { Status = "False" };
-        return Rollback.IsInForce(view)
+        return EffectiveSpec.IsRolledBack(view)
             ? Not(Reason.RolledBack, $"{view.Status.Update!.Message}; rolled back until the spec changes")
             : new("True", Reason.MembersReady, Count(diagnosis) + Colocation(diagnosis));
     }

@@ -12,7 +12,7 @@ public static class StatusReport
         var view = diagnosis.View;
         var generation = view.Cluster.Metadata.Generation;
         var ready = ReadyCondition.Judge(diagnosis, plan);
-        var progress = ProgressCondition.OfCluster(diagnosis, plan, ready, error);
+        var progress = ClusterProgress.Condition(diagnosis, plan, ready, error);
         var version = view.Reports.Values.Select(report => report.Version).Min(VersionOrder.Instance);
         V1Condition? Condition(string type, ConditionValue? value) =>
             value is null
@@ -25,14 +25,12 @@ public static class StatusReport
             Conditions.Set(view.Status.Conditions, ConditionTypes.Ready, ready, generation, view.ObservedAt),
             Condition(ConditionTypes.Available, Available(diagnosis)),
             Condition(ConditionTypes.Degraded, DegradedCondition.Judge(diagnosis, ready.Reason)),
-            Condition(ConditionTypes.UpdatePending, UpdatePendingCondition.Judge(diagnosis, plan)),
-            Condition(ConditionTypes.StorageHealthy, StorageCondition.Judge(diagnosis)),
-            Condition(ConditionTypes.CertificatesReady, CertificatesReadyCondition.Judge(diagnosis)),
-            Condition(ConditionTypes.AuthReady, AuthReadyCondition.Judge(diagnosis)),
-            Condition(ConditionTypes.BackupReady, BackupReadyCondition.Judge(diagnosis)),
+            .. view
+                .Features.SelectMany(feature => feature.ReportConditions(diagnosis, plan))
+                .Select(condition => Condition(condition.Type, condition.Value)),
         ];
         // The journal, the cluster's identity and removed members are carried over; the rest is recomputed.
-        return view.Status with
+        var status = view.Status with
         {
             ObservedGeneration = generation,
             Phase = Phase(diagnosis, ready, progress),
@@ -48,24 +46,15 @@ public static class StatusReport
                     : Median.Of(view.Reports.Values.Select(report => (long)report.Term)),
             Leader = diagnosis.Leader?.Name.ToString(),
             Version = version,
-            RestartedAt = RestartRules.Completed(diagnosis) ?? view.Status.RestartedAt,
-            Endpoints = ConnectionInfo.Endpoints(view),
-            ClientSecretName = ConnectionInfo.SecretName(view),
             Members =
             [
                 .. diagnosis.Members.Take(MemberList.MaxMembers).Select(member => Member(view, member, version)),
             ],
-            Tls = CertificateReport.Build(diagnosis),
-            Backup = BackupReport.Build(diagnosis),
-            Etcd = MigrationReport.Numbers(view),
-            Update = Rollback.Remember(diagnosis, plan),
-            DefaultImage = view.Formed ? view.TakenDefaultImage : null,
             Survivors = QuorumLoss.Survivors(diagnosis),
-            KeptVolumes = RetainedVolumes.List(diagnosis),
-            AcceptedRevision = AcceptedSpec.Revision(diagnosis),
             Blocked = plan.Blocked.Count == 0 ? null : [.. plan.Blocked.Select(Bounded)],
             Conditions = [.. conditions.OfType<V1Condition>()],
         };
+        return view.Features.Aggregate(status, (built, feature) => feature.ReportStatus(built, diagnosis));
     }
 
     static BlockedStatus Bounded(BlockedStatus blocked) => blocked with { Message = BoundedText.Of(blocked.Message!) };
@@ -87,7 +76,9 @@ public static class StatusReport
             _ when progress?.Type == ConditionTypes.Stalled => "Stalled",
             Reason.Suspending or Reason.Suspended or Reason.Resuming => ready.Reason.ToString(),
             Reason.Bootstrapping or Reason.Restoring or Reason.Updating => ready.Reason.ToString(),
-            _ when !diagnosis.View.Formed => diagnosis.View.EtcdCopy is null ? "Pending" : "Following",
+            _ when !diagnosis.View.Formed => diagnosis.View.Observed<MigrationProgress>() is null
+                ? "Pending"
+                : "Following",
             _ when diagnosis.View.Membership is null => "Unavailable",
             Reason.Scaling or Reason.AddingMember or Reason.RemovingMember or Reason.Replacing => "Scaling",
             _ when diagnosis.Members.Any(member => !member.Ready) => "Degraded",
@@ -105,7 +96,7 @@ public static class StatusReport
             ClaimMissing = member.Claim is null ? true : null,
             ExternalAddress = view.Spec.Services.Members is null
                 ? null
-                : MemberService.Seen(view, member.Name) ?? MemberService.AddressOf(view.Cluster, member.Name),
+                : MemberService.Seen(view, member.Name) ?? member.Name.ExternalAddress(view.Cluster),
             Version = member.Report?.Version == clusterVersion ? null : member.Report?.Version,
             Reason = member.Ready ? null : member.Health.Reason,
             Message = member.Ready ? null : member.Health.Message,

@@ -35,7 +35,7 @@ static class StorageCondition
         string.Join(
             ' ',
             diagnosis
-                .Members.Where(member => VolumeRules.LostWithPod(member) is not null)
+                .Members.Where(member => ClaimState.LostWithPod(member) is not null)
                 .Select(member => member.Claim!)
                 .Where(claim => claim.Status?.Phase == "Bound")
                 .Select(claim => claim.Spec.VolumeName)
@@ -48,7 +48,7 @@ static class StorageCondition
             { } lost
         )
             return new ConditionValue("False", lost.Health.Reason, lost.Health.Message);
-        if (diagnosis.Members.Select(VolumeRules.LostWithPod).FirstOrDefault(why => why is not null) is { } deleted)
+        if (diagnosis.Members.Select(ClaimState.LostWithPod).FirstOrDefault(why => why is not null) is { } deleted)
             return new ConditionValue("False", Reason.VolumeDeleting, $"{deleted}. {KeepData(diagnosis)}");
         if (Raised(diagnosis, Reason.Corrupt) is not null)
             return new ConditionValue("False", Reason.Corrupt, Corrupt(diagnosis));

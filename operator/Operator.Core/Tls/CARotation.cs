@@ -31,14 +31,16 @@ static class CARotation
             };
 
         if (authority.Next is not null)
-            return Journal(
+            return new Rotate(
                 side,
                 Start(RotationStatus.Announcing, authority.Current.Key, "an earlier rotation is resumed")
             );
         if (authority.Previous is { } previous)
-            return Journal(side, Start(RotationStatus.Reissuing, previous.Key, "an earlier rotation is resumed"));
+            return new Rotate(side, Start(RotationStatus.Reissuing, previous.Key, "an earlier rotation is resumed"));
         var reason = WhyRotate(view, authority.Current);
-        return reason is null ? null : Journal(side, Start(RotationStatus.Announcing, authority.Current.Key, reason));
+        return reason is null
+            ? null
+            : new Rotate(side, Start(RotationStatus.Announcing, authority.Current.Key, reason));
     }
 
     static string? WhyRotate(ClusterView view, Certificate current)
@@ -60,17 +62,17 @@ static class CARotation
     }
 
     /// <summary>The next thing to do, given that every Secret is as the authority wants it.</summary>
-    public static Decision Advance(Diagnosis diagnosis, TlsSide side, CertificateAuthority authority)
+    public static Decision? Advance(Diagnosis diagnosis, TlsSide side, CertificateAuthority authority)
     {
         var view = diagnosis.View;
         if (view.Status.Rotation(side) is not { } rotation)
-            return Decision.NothingToDo;
-        var secret = view.Secret(CertificateNames.Authority(view.Name, side))!;
+            return null;
+        var secret = view.Secret(SecretNames.CA(view.Name, side))!;
         Decision.Act Write(CertificateAuthority changed) =>
-            new(new Step.Apply(changed.Secret(view.Cluster, side, secret.Metadata.ResourceVersion)));
+            new Step.Apply(changed.Secret(view.Cluster, side, secret.Metadata.ResourceVersion));
 
         Decision Enter(string phase) =>
-            Journal(
+            new Rotate(
                 side,
                 rotation with
                 {
@@ -86,15 +88,13 @@ static class CARotation
         {
             case RotationStatus.Announcing
                 when authority is { Next: null, Previous: null } && authority.Current.Key == rotation.Replaces:
-                return new Decision.Act(new Step.CreateCA(side, authority, secret.Metadata.ResourceVersion));
+                return new CreateCA(side, authority, secret.Metadata.ResourceVersion);
             case RotationStatus.Announcing when authority.Next is not null:
                 return Untrusting(diagnosis, side)
                     ?? Enter(side == TlsSide.Client ? RotationStatus.WaitingForClients : RotationStatus.Reissuing);
             // Months may pass here, so it is not reported as blocked.
             case RotationStatus.WaitingForClients when authority.Next is not null:
-                return ClientOverlap.IsOver(view, rotation, authority)
-                    ? Enter(RotationStatus.Reissuing)
-                    : Decision.NothingToDo;
+                return ClientOverlap.IsOver(view, rotation, authority) ? Enter(RotationStatus.Reissuing) : null;
             // The Secret was deleted and recovered from the certificates, without the new CA.
             case RotationStatus.WaitingForClients when authority.Current.Key == rotation.Replaces:
                 return Enter(RotationStatus.Announcing);
@@ -107,7 +107,7 @@ static class CARotation
             case RotationStatus.Retiring when authority.Previous?.Key == rotation.Replaces:
                 return Write(authority with { Previous = null });
             case RotationStatus.Retiring:
-                return new Decision.Act(new Step.FinishRotation(side));
+                return new FinishRotation(side);
             default:
                 return new Decision.Decline(
                     Reason.CAAmbiguous,
@@ -119,14 +119,14 @@ static class CARotation
     /// <summary>Whether members are being tested with a certificate of the new CA.</summary>
     public static bool IsAnnouncing(ClusterView view, TlsSide side) =>
         view.Status.Rotation(side)?.Phase == RotationStatus.Announcing
-        && CertificateAuthority.Read(view.Secret(CertificateNames.Authority(view.Name, side)))?.Next is not null;
+        && CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, side)))?.Next is not null;
 
     /// <summary>A pod that is not there yet will find the Secret as it is.</summary>
     static Decision.Decline? Untrusting(Diagnosis diagnosis, TlsSide side) =>
         diagnosis.Members.FirstOrDefault(member =>
             Counts(member)
             && ClientModes.ServesTls(member.Pod, side)
-            && diagnosis.View.Handshakes.GetValueOrDefault((member.Name, side)) is not { AcceptsNext: true }
+            && diagnosis.View.Tls.Handshakes.GetValueOrDefault((member.Name, side)) is not { AcceptsNext: true }
         )
             is { } waiting
             ? new Decision.Decline(
@@ -149,6 +149,4 @@ static class CARotation
             : null;
 
     static bool Counts(MemberHealth member) => member.Pod is not null && member.Health.State != MemberState.Leaving;
-
-    static Decision.Act Journal(TlsSide side, RotationStatus rotation) => new(new Step.Rotate(side, rotation));
 }

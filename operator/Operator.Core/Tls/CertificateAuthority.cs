@@ -55,7 +55,7 @@ public sealed record CertificateAuthority(Certificate Current, Certificate? Next
     public V1Secret Secret(StoreCluster cluster, TlsSide side, string? version) =>
         OwnedSecret.Build(
             cluster,
-            CertificateNames.Authority(cluster.Metadata.Name, side),
+            SecretNames.CA(cluster.Metadata.Name, side),
             "Opaque",
             version,
             new()

@@ -13,19 +13,19 @@ static class CertificateDelivery
     public static Decision.Act? Hasten(Diagnosis diagnosis) =>
         diagnosis.View.First(diagnosis.Members.Select(member => Refresh(diagnosis.View, member)).OfType<Step>());
 
-    static Step.RefreshPod? Refresh(ClusterView view, MemberHealth member) =>
+    static RefreshPod? Refresh(ClusterView view, MemberHealth member) =>
         member is { Pod.Metadata: { DeletionTimestamp: null } pod }
         && TlsSides.All.Any(side => IsBehind(view, member.Name, side))
         && Contents(view, member.Name) is { } contents
         && pod.Annotations?.Contains(KeyValuePair.Create(Annotations.Certificates, contents)) != true
-            ? new Step.RefreshPod(pod.Name, pod.Uid, contents)
+            ? new RefreshPod(pod.Name, pod.Uid, contents)
             : null;
 
     /// <summary>A handshake of this pass told of another certificate than the Secret's, or refused one of an authority
     /// that the Secret trusts.</summary>
     static bool IsBehind(ClusterView view, MemberName member, TlsSide side)
     {
-        if (view.Handshakes.GetValueOrDefault((member, side)) is not { Serial: { } shown } handshake)
+        if (view.Tls.Handshakes.GetValueOrDefault((member, side)) is not { Serial: { } shown } handshake)
             return false;
         return CARotation.IsAnnouncing(view, side)
             ? !handshake.AcceptsNext

@@ -3,37 +3,9 @@ using System.Text;
 
 namespace Operator.Core;
 
-/// <summary>The Secrets of a cluster's certificates, and the names in them.</summary>
+/// <summary>The subjects and subject alternative names of a cluster's certificates.</summary>
 public static class CertificateNames
 {
-    /// <summary>The authority and its key. Nobody mounts it.</summary>
-    public static string Authority(string cluster, TlsSide side) => $"{cluster}-{side.Word()}-ca";
-
-    /// <summary>What a member shows to clients, or to the other members.</summary>
-    public static string Member(MemberName member, TlsSide side) =>
-        side == TlsSide.Client ? $"{member}-server-tls" : $"{member}-peer-tls";
-
-    /// <summary>What this operator shows to members.</summary>
-    public static string Operator(string cluster) => $"{cluster}-operator-tls";
-
-    /// <summary>For applications to mount: what to trust, and a certificate to show.</summary>
-    public static string Applications(string cluster) => $"{cluster}-client-tls";
-
-    /// <summary>The member that a Secret of this cluster belongs to; null for those of nobody.</summary>
-    public static MemberName? OwnerOf(string cluster, string secret)
-    {
-        foreach (var suffix in new[] { "-server-tls", "-peer-tls" })
-        {
-            if (
-                secret.EndsWith(suffix, StringComparison.Ordinal)
-                && MemberName.Parse(cluster, secret[..^suffix.Length]) is { } member
-            )
-                return member;
-        }
-
-        return null;
-    }
-
     /// <summary>In the certificates of all members of one cluster and in no others: where an authority signs for
     /// several clusters, members know their own by it.</summary>
     public static string OfPeers(StoreCluster cluster) =>
@@ -111,7 +83,7 @@ public static class CertificateNames
     /// <summary>Null for what the cluster's certificates have already. Clients dial by it, and a Service may lose its
     /// address for a moment.</summary>
     static string? Objection(ClusterView view, string name) =>
-        view.Managed.Any(certificate =>
+        view.Tls.Certificates.Any(certificate =>
             view.Owns(certificate)
             && (
                 certificate.Spec.DnsNames?.Contains(name) == true
@@ -126,9 +98,6 @@ public static class CertificateNames
     static IEnumerable<string> Added(ClusterView view, MemberName member) =>
         [
             .. view.Spec.Tls.ExtraSans ?? [],
-            .. MemberService.AddressOf(view.Cluster, member) is { } address ? new[] { address } : [],
+            .. member.ExternalAddress(view.Cluster) is { } address ? new[] { address } : [],
         ];
-
-    internal static bool IsAddress(string name) =>
-        Uri.CheckHostName(name) is UriHostNameType.IPv4 or UriHostNameType.IPv6;
 }

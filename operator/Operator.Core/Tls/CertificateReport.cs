@@ -8,7 +8,7 @@ static class CertificateReport
     public static TlsStatus? Build(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.Status.ClusterToken is null || view.SecretsRefused is not null)
+        if (view.Status.ClusterToken is null || view.Tls.SecretsError is not null)
             return view.Status.Tls;
         var loaded =
             from side in TlsSides.All
@@ -31,8 +31,7 @@ static class CertificateReport
     /// <summary>The end of the overlap follows spec.tls.caOverlapSeconds.</summary>
     static RotationStatus? ClientRotation(ClusterView view) =>
         view.Status.Rotation(TlsSide.Client) is { Phase: RotationStatus.WaitingForClients } waiting
-        && CertificateAuthority.Read(view.Secret(CertificateNames.Authority(view.Name, TlsSide.Client)))
-            is { Next: not null } ca
+        && CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, TlsSide.Client))) is { Next: not null } ca
             ? waiting with
             {
                 OverlapEndsAt = ClientOverlap.End(view, ca),
@@ -43,8 +42,10 @@ static class CertificateReport
     {
         var (view, issuer) = (diagnosis.View, diagnosis.View.Spec.Issuer(side));
         if (issuer.Provided is not null)
-            return ProvidedCertificates.Names(issuer, side).Select(name => Of(view.Given.GetValueOrDefault(name)));
-        var name = CertificateNames.Authority(view.Name, side);
+            return ProvidedCertificates
+                .Names(issuer, side)
+                .Select(name => Of(view.Tls.ExternalSecrets.GetValueOrDefault(name)));
+        var name = SecretNames.CA(view.Name, side);
         var authority = issuer.IsSelfSigned ? CertificateAuthority.Read(view.Secret(name)) : null;
         // A CA that waits for clients is overdue on purpose, and has its own alert.
         var waits = view.Status.Rotation(side)?.Phase == RotationStatus.WaitingForClients;
@@ -77,7 +78,7 @@ static class CertificateReport
     static bool WasPresented(ClusterView view, MemberName member, TlsSide side) =>
         CertificateSecret.Leaf(view.Shown(member, side)) is { } leaf
         && (
-            view.Handshakes.GetValueOrDefault((member, side))?.Serial is { } presented
+            view.Tls.Handshakes.GetValueOrDefault((member, side))?.Serial is { } presented
                 ? presented == leaf.Serial
                 : view.Status.Tls?.Loaded?.Contains(Mark(view, member, side), StringComparison.Ordinal) == true
         );

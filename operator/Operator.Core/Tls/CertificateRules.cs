@@ -12,12 +12,12 @@ static class CertificateRules
 
     /// <summary>Acts on the first side that has something to do. What it waits for keeps nobody below from acting,
     /// unless members could not be spoken to at all.</summary>
-    public static Decision Keep(Diagnosis diagnosis)
+    public static Decision? Keep(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.SecretsRefused is { } unread)
+        if (view.Tls.SecretsError is { } unread)
             return new Decision.Halt(Reason.SecretsUnreadable, $"cannot read the certificates: {unread}");
-        Decision waiting = Decision.NothingToDo;
+        Decision? waiting = null;
         Decision.Act? refused = null;
         foreach (var side in TlsSides.All)
         {
@@ -31,8 +31,8 @@ static class CertificateRules
                 refused ??= act;
             else if (decision is Decision.Act or Decision.Halt)
                 return decision;
-            else if (waiting is Decision.Pass)
-                waiting = decision;
+            else
+                waiting ??= decision;
         }
 
         if (CertificateDelivery.Hasten(diagnosis) is { } hasten && !view.IsRefused(hasten.Step))
@@ -40,10 +40,10 @@ static class CertificateRules
         return refused ?? waiting;
     }
 
-    static Decision Side(Diagnosis diagnosis, TlsSide side)
+    static Decision? Side(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
-        var secret = view.Secret(CertificateNames.Authority(view.Name, side));
+        var secret = view.Secret(SecretNames.CA(view.Name, side));
         if (CertificateAuthority.Read(secret) is not { } authority)
             return Found(diagnosis, side, secret);
         if (CARotation.Begin(diagnosis, side, authority) is { } begin)
@@ -67,14 +67,12 @@ static class CertificateRules
             .Select(leaf => Certificate.Read(leaf, CertificateSecret.AuthorityEntry, keyEntry: null))
             .FirstOrDefault(certificate => certificate is not null);
         return inUse is null
-            ? new Decision.Act(new Step.CreateCA(side, Beside: null, unreadable?.Metadata.ResourceVersion))
-            : new Decision.Act(
-                new Step.Apply(
-                    new CertificateAuthority(inUse, null, null).Secret(
-                        view.Cluster,
-                        side,
-                        unreadable?.Metadata.ResourceVersion
-                    )
+            ? new CreateCA(side, Beside: null, unreadable?.Metadata.ResourceVersion)
+            : new Step.Apply(
+                new CertificateAuthority(inUse, null, null).Secret(
+                    view.Cluster,
+                    side,
+                    unreadable?.Metadata.ResourceVersion
                 )
             );
     }
@@ -92,14 +90,15 @@ static class CertificateRules
         var secret = view.Secret(wanted.Secret);
         // cert-manager leaves the Secret of a Certificate that is deleted: that of a former StoreCluster of this name
         // would be in the way for ever.
-        if (view.Given.GetValueOrDefault(wanted.Secret) is { } left && ManagedCertificates.IsOf(left, wanted.Secret))
-            return left.Metadata.DeletionTimestamp is null
-                ? new Step.DeleteSecret(wanted.Secret, left.Metadata.Uid)
-                : null;
+        if (
+            view.Tls.ExternalSecrets.GetValueOrDefault(wanted.Secret) is { } left
+            && ManagedCertificates.IsOf(left, wanted.Secret)
+        )
+            return left.Metadata.DeletionTimestamp is null ? new DeleteSecret(wanted.Secret, left.Metadata.Uid) : null;
         var leaf = CertificateSecret.Leaf(secret);
         var signer = Signer(diagnosis, wanted, leaf, authority);
         if (Flaw(view, wanted, leaf, signer) is { } flaw && signer.KeyPem is not null)
-            return new Step.IssueCertificate(wanted, signer, authority.Bundle, flaw) { IsRenewal = leaf is not null };
+            return new IssueCertificate(wanted, signer, authority.Bundle, flaw) { IsRenewal = leaf is not null };
         return leaf is null || OwnedSecret.Text(secret!, CertificateSecret.AuthorityEntry) == authority.Bundle
             ? null
             : new Step.Apply(
@@ -126,7 +125,7 @@ static class CertificateRules
         // Applications get their final certificate as soon as all members accept it: see ClientOverlap.
         if (
             authority.Next is { } next
-            && wanted.Secret == CertificateNames.Applications(view.Name)
+            && wanted.Secret == SecretNames.Applications(view.Name)
             && (leaf?.SignedBy == next.Key || !CARotation.IsAnnouncing(view, wanted.Side))
         )
             return next;
@@ -140,7 +139,7 @@ static class CertificateRules
     static Decision? InTheWay(Diagnosis diagnosis, TlsSide side) =>
         DesiredCertificate
             .Of(diagnosis, side)
-            .Select(wanted => diagnosis.View.Given.GetValueOrDefault(wanted.Secret))
+            .Select(wanted => diagnosis.View.Tls.ExternalSecrets.GetValueOrDefault(wanted.Secret))
             .FirstOrDefault(secret => secret?.Metadata.DeletionTimestamp is not null)
             is { Metadata.Name: var name }
             ? Await(
@@ -182,8 +181,8 @@ static class CertificateRules
 
     /// <summary>Before there are members nothing is begun that could not be finished; members that run go on with what
     /// they have.</summary>
-    static Decision Await(Diagnosis diagnosis, TlsSide side) =>
-        Flaw(diagnosis, side) is { } flaw ? Await(diagnosis, flaw) : Decision.NothingToDo;
+    static Decision? Await(Diagnosis diagnosis, TlsSide side) =>
+        Flaw(diagnosis, side) is { } flaw ? Await(diagnosis, flaw) : null;
 
     static Decision Await(Diagnosis diagnosis, (Reason Reason, string Message) flaw) =>
         diagnosis.View.Formed
@@ -228,26 +227,26 @@ static class CertificateRules
 
     /// <summary>Certificates of members that are gone: their keys have no business here. cert-manager leaves the Secret
     /// of a Certificate that is deleted. What has finalizers may stay for as long as they do.</summary>
-    public static Decision Leftovers(Diagnosis diagnosis)
+    public static Decision? Leftovers(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Membership is null || diagnosis.Operation is not null)
-            return Decision.NothingToDo;
+            return null;
         bool OfNobody(IKubernetesObject<V1ObjectMeta> item) =>
             item.Metadata.DeletionTimestamp is null
-            && CertificateNames.OwnerOf(view.Name, item.Metadata.Name) is { } member
+            && SecretNames.OwnerOf(view.Name, item.Metadata.Name) is { } member
             && diagnosis.Find(member.ToString()) is null;
         var managed = view
-            .Managed.Where(item => view.Owns(item) && OfNobody(item))
-            .Select(item => (Step)new Step.DeleteManagedCertificate(item.Metadata.Name, item.Metadata.Uid));
+            .Tls.Certificates.Where(item => view.Owns(item) && OfNobody(item))
+            .Select(item => (Step)new DeleteManagedCertificate(item.Metadata.Name, item.Metadata.Uid));
         var secrets = view
             .Secrets.Where(secret => view.Owns(secret) && OfNobody(secret))
             .Concat(
-                view.Given.Values.Where(secret =>
+                view.Tls.ExternalSecrets.Values.Where(secret =>
                     OfNobody(secret) && ManagedCertificates.IsOf(secret, secret.Metadata.Name)
                 )
             )
-            .Select(secret => new Step.DeleteSecret(secret.Metadata.Name, secret.Metadata.Uid));
-        return view.First(managed.Concat(secrets)) ?? Decision.NothingToDo;
+            .Select(secret => new DeleteSecret(secret.Metadata.Name, secret.Metadata.Uid));
+        return view.First(managed.Concat(secrets));
     }
 }

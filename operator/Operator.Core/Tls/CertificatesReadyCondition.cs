@@ -6,7 +6,7 @@ static class CertificatesReadyCondition
     public static ConditionValue Judge(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.SecretsRefused is { } refused)
+        if (view.Tls.SecretsError is { } refused)
             return new ConditionValue("Unknown", Reason.SecretsUnreadable, refused);
         foreach (var side in TlsSides.All)
         {

@@ -13,7 +13,7 @@ static class ClientOverlap
 
     public static bool IsOver(ClusterView view, RotationStatus rotation, CertificateAuthority authority)
     {
-        var applications = view.Secret(CertificateNames.Applications(view.Name));
+        var applications = view.Secret(SecretNames.Applications(view.Name));
         var isDelivered =
             applications is null || !(view.ObservedAt - CertificateSecret.ChangedAt(applications) < Delivery);
         return view.ObservedAt >= (isDelivered ? End(view, authority) : Deadline(view, authority))
@@ -27,7 +27,7 @@ static class ClientOverlap
     public static string Instructions(ClusterView view, RotationStatus rotation) =>
         "the client CA is being rotated, and clients that know only the old CA stop working at"
         + $" {rotation.OverlapEndsAt:u}. Restart all clients with the current Secret"
-        + $" {CertificateNames.Applications(view.Name)}, then run kubectl annotate storecluster {view.Name}"
+        + $" {SecretNames.Applications(view.Name)}, then run kubectl annotate storecluster {view.Name}"
         + $" -n {view.Namespace} --overwrite {Annotations.ConfirmCARotation}={rotation.Replaces}";
 
     /// <summary>Leaves a twelfth of the lifetime of whatever cannot be renewed to finish the rotation: the old CA, and

@@ -25,7 +25,7 @@ public sealed record DesiredCertificate(
         {
             yield return new DesiredCertificate(
                 side,
-                CertificateNames.Operator(cluster.Metadata.Name),
+                SecretNames.Operator(cluster.Metadata.Name),
                 // Not the name of the operator's user: restored data would admit it although spec.auth is absent.
                 CertificateNames.User(cluster, "store-operator-tls", isOperator: true),
                 [],
@@ -33,7 +33,7 @@ public sealed record DesiredCertificate(
             );
             yield return new DesiredCertificate(
                 side,
-                CertificateNames.Applications(cluster.Metadata.Name),
+                SecretNames.Applications(cluster.Metadata.Name),
                 CertificateNames.ClientUser(cluster),
                 [],
                 Member: null
@@ -43,7 +43,7 @@ public sealed record DesiredCertificate(
         foreach (var member in diagnosis.Members.Where(member => member.Health.State != MemberState.Leaving))
             yield return new DesiredCertificate(
                 side,
-                CertificateNames.Member(member.Name, side),
+                SecretNames.Member(member.Name, side),
                 member.Name.ToString(),
                 CertificateNames.Of(diagnosis.View, member.Name, side),
                 member.Name

@@ -16,35 +16,35 @@ public static class ManagedCertificates
     internal static Decision? Next(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
-        if (view.ManagedRefused is not null)
+        if (view.Tls.CertificatesError is not null)
             return null;
         // Left by a selfSigned issuer. cert-manager would write into it, and it would still count as the operator's.
         var former = DesiredCertificate
             .OfAll(diagnosis, side)
             .Select(wanted => view.Secret(wanted.Secret)?.Metadata)
             .Where(secret => secret is { DeletionTimestamp: null })
-            .Select(secret => new Step.DeleteSecret(secret!.Name, secret.Uid));
+            .Select(secret => new DeleteSecret(secret!.Name, secret.Uid));
         if (view.First(former) is { } delete)
             return delete;
         string? waiting = null;
         var missing = DesiredCertificate
             .OfAll(diagnosis, side)
-            .Where(wanted => view.Managed.All(item => item.Metadata.Name != wanted.Secret))
+            .Where(wanted => view.Tls.Certificates.All(item => item.Metadata.Name != wanted.Secret))
             .Select(wanted => new Step.Apply(Build(view.Cluster, wanted)));
         if (view.First(missing) is { } make)
             return make;
         foreach (var wanted in DesiredCertificate.OfAll(diagnosis, side))
         {
             var rendered = Build(view.Cluster, wanted);
-            var there = view.Managed.First(item => item.Metadata.Name == rendered.Metadata.Name);
-            if (ObjectRules.Keep(rendered, [there]) is { } apply)
+            var there = view.Tls.Certificates.First(item => item.Metadata.Name == rendered.Metadata.Name);
+            if (ChildObject.Keep(rendered, [there]) is { } apply)
                 return waiting is null || Drift.IsOn(there)
                     ? apply
                     : new Decision.Decline(
                         Reason.CertificateNotLoaded,
                         $"{waiting}; Certificate {wanted.Secret} changes after it"
                     );
-            waiting ??= Pending(wanted, there, view.Given.GetValueOrDefault(wanted.Secret))
+            waiting ??= Pending(wanted, there, view.Tls.ExternalSecrets.GetValueOrDefault(wanted.Secret))
                 ?? NotLoaded(diagnosis, wanted);
         }
 
@@ -76,14 +76,14 @@ public static class ManagedCertificates
     public static (Reason Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
-        if (view.ManagedRefused is { } refused)
+        if (view.Tls.CertificatesError is { } refused)
             return (refused.Reason, $"spec.tls.{side.Word()}.issuer.certManager: {refused.Message}");
         foreach (var wanted in DesiredCertificate.OfAll(diagnosis, side))
         {
-            var secret = view.Given.GetValueOrDefault(wanted.Secret);
+            var secret = view.Tls.ExternalSecrets.GetValueOrDefault(wanted.Secret);
             var pending = Pending(
                 wanted,
-                view.Managed.FirstOrDefault(item => item.Metadata.Name == wanted.Secret),
+                view.Tls.Certificates.FirstOrDefault(item => item.Metadata.Name == wanted.Secret),
                 secret
             );
             if (pending is not null && CertificateSecret.Leaf(secret) is null)
@@ -112,7 +112,7 @@ public static class ManagedCertificates
     public static ManagedCertificate Build(StoreCluster cluster, DesiredCertificate wanted)
     {
         var spec = cluster.Spec.Issuer(wanted.Side).CertManager!;
-        var addresses = wanted.Names.Where(CertificateNames.IsAddress).ToList();
+        var addresses = wanted.Names.Where(Names.IsAddress).ToList();
         return ChildObject.Complete(
             cluster,
             new ManagedCertificate

@@ -24,19 +24,13 @@ static class MemberTls
     }
 
     /// <summary>In every client mode: the backup agent needs the client side's certificate even in Plaintext.</summary>
-    public static V1VolumeMount Mount(TlsSide side) =>
-        new()
-        {
-            Name = Volume(side),
-            MountPath = Folder(side),
-            ReadOnlyProperty = true,
-        };
+    public static V1VolumeMount Mount(TlsSide side) => PodVolumes.ReadOnly(Volume(side), Folder(side));
 
     /// <summary>Of this member alone: where the operator signs, each has keys of its own.</summary>
     public static IEnumerable<V1Volume> Volumes(StoreClusterSpec spec, MemberName member) =>
         TlsSides
             .All.Where(side => spec.Issuer(side).Provided is null)
-            .Select(side => Mounted(side, CertificateNames.Member(member, side)));
+            .Select(side => Mounted(side, SecretNames.Member(member, side)));
 
     /// <summary>The same for all members. Another Secret's name is another template; other contents are not.</summary>
     public static IEnumerable<V1Volume> SharedVolumes(StoreClusterSpec spec) =>
@@ -45,24 +39,11 @@ static class MemberTls
         select Mounted(side, spec.Issuer(side).Provided!.Member.Name);
 
     static V1Volume Mounted(TlsSide side, string secret) =>
-        new()
-        {
-            Name = Volume(side),
-            // 0440: for the pod's group, which is the store's. What else a Secret has is none of its business.
-            Secret = new V1SecretVolumeSource
-            {
-                SecretName = secret,
-                DefaultMode = 288,
-                Items =
-                [
-                    Same(CertificateSecret.CertificateEntry),
-                    Same(CertificateSecret.KeyEntry),
-                    Same(CertificateSecret.AuthorityEntry),
-                ],
-            },
-        };
-
-    static V1KeyToPath Same(string entry) => new() { Key = entry, Path = entry };
+        PodVolumes.Secret(
+            Volume(side),
+            secret,
+            [CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry, CertificateSecret.AuthorityEntry]
+        );
 
     static string Volume(TlsSide side) => $"tls-{side.Word()}";
 

@@ -27,7 +27,7 @@ public static class ProvidedCertificates
         var (issuer, path) = (view.Spec.Issuer(side), $"spec.tls.{side.Word()}.issuer.provided");
         foreach (var name in Names(issuer, side))
         {
-            if (!view.Given.TryGetValue(name, out var secret))
+            if (!view.Tls.ExternalSecrets.TryGetValue(name, out var secret))
                 return (
                     Reason.SecretMissing,
                     $"Secret {name}, which {path} names, does not exist in namespace {view.Namespace}; make it"
@@ -40,7 +40,7 @@ public static class ProvidedCertificates
                 return flaw;
         }
 
-        return NotFor(view.Given[issuer.Provided!.Member.Name], Hosts(diagnosis));
+        return NotFor(view.Tls.ExternalSecrets[issuer.Provided!.Member.Name], Hosts(diagnosis));
     }
 
     /// <summary>The first of these names that a member would be dialled by and refused; null when there is

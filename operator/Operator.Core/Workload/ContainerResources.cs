@@ -15,10 +15,10 @@ public static class ContainerResources
         DefaultMemoryLimit = 512 * MiB;
 
     /// <summary>Also for the restore and migrate init containers, which then add nothing to the pod's total.</summary>
-    public static V1ResourceRequirements Store(StoreClusterSpec spec, string container = MemberStatefulSet.Store) =>
+    public static V1ResourceRequirements Store(StoreClusterSpec spec, string container = ContainerNames.Store) =>
         Build(
             spec.Resources,
-            OfTemplate(spec, container) ?? OfTemplate(spec, MemberStatefulSet.Store),
+            OfTemplate(spec, container) ?? OfTemplate(spec, ContainerNames.Store),
             (Cpu, new("100m"), new("1")),
             (Memory, new("256Mi"), Bytes(DefaultMemoryLimit))
         );
@@ -35,7 +35,7 @@ public static class ContainerResources
             ?? Math.Max(Amount(store.Requests, Memory) ?? 0, DefaultMemoryLimit);
         return Build(
             spec.Backup!.Resources,
-            OfTemplate(spec, AgentContainer.Name),
+            OfTemplate(spec, ContainerNames.Agent),
             (Cpu, Cores((Amount(store.Requests, Cpu) ?? cpuLimit) / 10)!, Cores(cpuLimit / 4)),
             (Memory, Bytes(Math.Min(64 * MiB, memoryLimit)), Bytes(memoryLimit))
         );
@@ -44,20 +44,11 @@ public static class ContainerResources
     /// <summary>Null if a member can start with its memory limit. The CRD checks only spec.resources, which
     /// spec.podTemplate overrides.</summary>
     internal static string? CheckMemoryLimit(StoreClusterSpec spec) =>
-        OfTemplate(spec, MemberStatefulSet.Store)?.Limits?.TryGetValue(Memory, out var limit) == true
+        OfTemplate(spec, ContainerNames.Store)?.Limits?.TryGetValue(Memory, out var limit) == true
         && limit?.ToDouble() < new ResourceQuantity(MemberMemoryAttribute.Min).ToDouble()
-            ? $"spec.podTemplate: resources.limits.memory of container {MemberStatefulSet.Store} must be at least"
+            ? $"spec.podTemplate: resources.limits.memory of container {ContainerNames.Store} must be at least"
                 + $" {MemberMemoryAttribute.Min}, the minimum for a member"
             : null;
-
-    /// <summary>Added to every rejection of a pod, because Kubernetes gives the cause only as text.</summary>
-    public static string Advice(V1PodSpec pod) =>
-        "for a ResourceQuota or LimitRange, set spec.resources"
-        + (
-            pod.Containers.Any(container => container.Name == AgentContainer.Name)
-                ? $", and spec.backup.resources for container {AgentContainer.Name}"
-                : ""
-        );
 
     /// <summary>These also displace defaults: a request in spec.podTemplate may exceed a default limit.</summary>
     static V1ResourceRequirements? OfTemplate(StoreClusterSpec spec, string container) =>

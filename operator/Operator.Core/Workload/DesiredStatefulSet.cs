@@ -7,15 +7,33 @@ static class DesiredStatefulSet
 {
     public static V1StatefulSet Member(ClusterView view, MemberName name, BootstrapMode mode, V1StatefulSet? set)
     {
-        var (cluster, image) = Rollback.Effective(view);
-        return MemberStatefulSet.Build(cluster, name, mode, view.Status.ClusterToken!, image, set, view.Platform);
+        var (cluster, image) = EffectiveSpec.Effective(view);
+        return MemberStatefulSet.Build(
+            view.Features,
+            cluster,
+            name,
+            mode,
+            view.Status.ClusterToken!,
+            image,
+            set,
+            view.Platform
+        );
     }
 
     /// <summary>From the template from which all served last.</summary>
     public static V1StatefulSet Former(ClusterView view, MemberName name, BootstrapMode mode, V1StatefulSet? set)
     {
-        var (cluster, image) = Rollback.Stable(view);
-        return MemberStatefulSet.Build(cluster, name, mode, view.Status.ClusterToken!, image, set, view.Platform);
+        var (cluster, image) = EffectiveSpec.Stable(view);
+        return MemberStatefulSet.Build(
+            view.Features,
+            cluster,
+            name,
+            mode,
+            view.Status.ClusterToken!,
+            image,
+            set,
+            view.Platform
+        );
     }
 
     /// <summary>The ticket of a member that has a StatefulSet: it only ever moves towards sealed.</summary>

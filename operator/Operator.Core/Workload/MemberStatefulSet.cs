@@ -10,20 +10,9 @@ public static class MemberStatefulSet
     /// runAsNonRoot.</summary>
     const long User = 1654;
 
-    /// <summary>The name of the store's container.</summary>
-    public const string Store = "store";
-
-    const string PeerUrlFlag = "--initial-advertise-peer-urls=";
-
-    /// <summary>Where a member's pod, or a template, has it that the others find it; null where it does not
-    /// say.</summary>
-    internal static string? PeerUrlOf(V1PodSpec? pod) =>
-        pod
-            ?.Containers?.SelectMany(container => container.Args ?? [])
-            .FirstOrDefault(argument => argument.StartsWith(PeerUrlFlag, StringComparison.Ordinal));
-
     /// <param name="made">The StatefulSet that is there: nobody may change its claim template.</param>
     public static V1StatefulSet Build(
+        IReadOnlyList<Feature> features,
         StoreCluster cluster,
         MemberName member,
         BootstrapMode mode,
@@ -34,30 +23,24 @@ public static class MemberStatefulSet
     )
     {
         var labels = Labels.OfMember(member);
-        var pod = Pod(cluster, image, platform);
+        var builder = Template(features, cluster, image, platform);
         var added = InheritedMetadata.OfPods(cluster.Spec);
-        var render = TemplateFingerprint(cluster, pod);
-        pod.Containers[0].Args = [.. Arguments(cluster, member, mode, clusterToken), .. pod.Containers[0].Args];
-        pod.Containers[0].Env =
+        var podAnnotations = new Dictionary<string, string> { [Annotations.Render] = TemplateFingerprint(builder) };
+        if (cluster.GetAnnotation(Annotations.RestartedAt) is { } restart)
+            podAnnotations[Annotations.ClusterRestartedAt] = restart;
+        builder.Store.Args = [.. Arguments(cluster, member, mode, clusterToken), .. builder.Store.Args];
+        // Velero can restore members into another namespace, where they start before the operator reconciles them.
+        // Their logs contain the old peer URLs, so the pod supplies its own namespace.
+        builder.Store.Env =
         [
-            // Velero can restore members into another namespace, where they start before the operator reconciles them.
-            // Their logs contain the old peer URLs, so the pod supplies its own namespace.
             FieldVariable.Of("STORE_PEER_NAMESPACE", "metadata.namespace"),
-            .. MemberAuth.Variables(cluster),
-            .. pod.Containers[0].Env ?? [],
+            .. builder.Store.Env ?? [],
         ];
-        if (RestoreContainer.Build(cluster, member, mode, clusterToken, image, platform ?? new()) is { } restore)
-            pod.InitContainers = [restore, .. pod.InitContainers ?? []];
-        if (MigrationContainer.Build(cluster, member, mode, clusterToken, image) is { } copy)
-            pod.InitContainers = [copy, .. pod.InitContainers ?? []];
-        pod.Volumes =
-        [
-            .. pod.Volumes,
-            .. MemberTls.Volumes(cluster.Spec, member),
-            .. RestoreContainer.Volumes(cluster, mode),
-            .. MigrationContainer.Volumes(cluster, mode),
-        ];
-        pod = PodMerge.Of(pod, cluster.Spec.PodTemplate?.Spec);
+        foreach (var feature in features)
+            feature.ConfigureMember(builder, new MemberIdentity(member, mode, clusterToken));
+        foreach (var (key, value) in builder.Annotations)
+            podAnnotations[key] = value;
+        var pod = PodMerge.Of(builder.Spec, cluster.Spec.PodTemplate?.Spec);
         PodMerge.RemoveUnused(pod);
         ClaimVolumes.MountOnce(pod);
         var annotations = new Dictionary<string, string>
@@ -96,7 +79,7 @@ public static class MemberStatefulSet
                         Metadata = new V1ObjectMeta
                         {
                             Labels = UserLabels.Under(new Dictionary<string, string>(labels), added?.Labels),
-                            Annotations = UserLabels.Under(PodAnnotations(cluster, render), added?.Annotations),
+                            Annotations = UserLabels.Under(podAnnotations, added?.Annotations),
                         },
                         Spec = pod,
                     },
@@ -108,51 +91,45 @@ public static class MemberStatefulSet
 
     /// <summary>Names what a cluster's pods are made from: everything that needs a restart to take effect, and nothing
     /// else.</summary>
-    public static string TemplateFingerprint(StoreCluster cluster, string image, PlatformPolicy? platform = null) =>
-        TemplateFingerprint(cluster, Pod(cluster, image, platform));
+    public static string TemplateFingerprint(
+        IReadOnlyList<Feature> features,
+        StoreCluster cluster,
+        string image,
+        PlatformPolicy? platform = null
+    ) => TemplateFingerprint(Template(features, cluster, image, platform));
 
-    /// <summary>Of a pod without its member's own arguments: the ticket changes while a member serves.</summary>
-    static string TemplateFingerprint(StoreCluster cluster, V1PodSpec pod)
+    static string TemplateFingerprint(PodBuilder pod)
     {
-        var added = InheritedMetadata.OfPods(cluster.Spec);
-        // Scrape annotations are there unless somebody wants to be without them: so it is their absence that makes a
-        // difference.
-        var annotations =
-            cluster.Spec.Monitoring.Mode == MonitoringSpec.Annotations
-                ? UserLabels.Of(added?.Annotations)
-                : UserLabels.Under(
-                    new Dictionary<string, string> { ["prometheus.io/scrape"] = "" },
-                    added?.Annotations
-                );
-        // Its own address is a member's, but that it has one is everybody's.
-        if (cluster.Spec.Services.Members is not null)
-            annotations = UserLabels.Under(new Dictionary<string, string> { ["advertises"] = "" }, annotations);
+        var (spec, added) = (pod.Cluster.Spec, InheritedMetadata.OfPods(pod.Cluster.Spec));
+        var metadata = new V1ObjectMeta
+        {
+            Labels = UserLabels.Of(added?.Labels),
+            Annotations = UserLabels.Under(new(pod.Annotations), added?.Annotations),
+        };
+        // The external address differs by member, but all members restart when they get or lose one.
+        if (spec.Services.Members is not null)
+            metadata.Annotations["advertises"] = "";
         return Fingerprint.Of(
-            new V1PodTemplateSpec
-            {
-                Metadata = new V1ObjectMeta { Labels = UserLabels.Of(added?.Labels), Annotations = annotations },
-                Spec = PodMerge.Of(pod, cluster.Spec.PodTemplate?.Spec),
-            }
+            new V1PodTemplateSpec { Metadata = metadata, Spec = PodMerge.Of(pod.Spec, spec.PodTemplate?.Spec) }
         );
     }
 
-    static Dictionary<string, string> PodAnnotations(StoreCluster cluster, string render)
+    /// <summary>The pod without spec.podTemplate, and without what differs between members.</summary>
+    static PodBuilder Template(
+        IReadOnlyList<Feature> features,
+        StoreCluster cluster,
+        string image,
+        PlatformPolicy? platform
+    )
     {
-        var annotations = new Dictionary<string, string> { [Annotations.Render] = render };
-        if (cluster.GetAnnotation(Annotations.RestartedAt) is { } restart)
-            annotations[Annotations.ClusterRestartedAt] = restart;
-        if (cluster.Spec.Backup is not null)
-            annotations["cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"] = AgentContainer.Scratch;
-        if (cluster.Spec.Monitoring.Mode != MonitoringSpec.Annotations)
-            return annotations;
-        annotations["prometheus.io/scrape"] = "true";
-        annotations["prometheus.io/port"] = $"{Ports.Metrics}";
-        annotations["prometheus.io/path"] = "/metrics";
-        return annotations;
+        var pod = new PodBuilder(cluster, image, platform ?? new(), Pod(cluster, platform));
+        pod.Spec.Containers = [StoreContainer(pod)];
+        foreach (var feature in features)
+            feature.ConfigureTemplate(pod);
+        return pod;
     }
 
-    /// <summary>Without spec.podTemplate, and without what differs between members.</summary>
-    static V1PodSpec Pod(StoreCluster cluster, string image, PlatformPolicy? platform)
+    static V1PodSpec Pod(StoreCluster cluster, PlatformPolicy? platform)
     {
         long? user = platform?.PlatformUsers == true ? null : User;
         return new V1PodSpec
@@ -172,51 +149,30 @@ public static class MemberStatefulSet
             },
             Affinity = Placement.Affinity(cluster),
             TopologySpreadConstraints = Placement.OverZones(cluster),
-            Containers =
-            [
-                Container(cluster, image),
-                .. AgentContainer.Build(cluster, image) is { } agent ? [agent] : Array.Empty<V1Container>(),
-            ],
-            Volumes = [.. MemberTls.SharedVolumes(cluster.Spec), .. AgentContainer.Volumes(cluster)],
         };
     }
 
-    static V1Container Container(StoreCluster cluster, string image) =>
-        new()
-        {
-            Name = Store,
-            Image = image,
-            ImagePullPolicy = cluster.Spec.ImagePullPolicy,
-            Command = ["/app/store"],
-            Args =
-            [
-                .. ServerArguments.Of(cluster.Spec, cluster.SmallestVolume),
-                .. MemberTls.Arguments(cluster),
-                .. MemberAuth.Arguments(cluster.Spec),
-            ],
-            // The store's last words reach status.members without a look into its log.
-            TerminationMessagePolicy = "FallbackToLogsOnError",
-            Ports =
-            [
-                Ports.OfContainer("client", Ports.Client),
-                Ports.OfContainer("peer", Ports.Peer),
-                Ports.OfContainer("metrics", Ports.Metrics),
-            ],
-            Resources = ContainerResources.Store(cluster.Spec),
-            // Startup: five minutes, for a log to be replayed. Liveness fails only if the replica loop is blocked, and
-            // tolerates that for a minute. Restarts would make a lost quorum or a slow disk worse.
-            // The initial delays cover a normal start, for which each failed probe would be a Warning event.
-            StartupProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 2, failureThreshold: 150),
-            LivenessProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 10, failureThreshold: 6),
-            // If all members are corrupt, each serves what it can read, and the Service must keep its endpoints.
-            ReadinessProbe = Probe("/readyz?degraded=true", delaySeconds: 4, periodSeconds: 3, failureThreshold: 3),
-            SecurityContext = Restricted(),
-            VolumeMounts =
-            [
-                new V1VolumeMount { Name = "data", MountPath = "/data" },
-                .. TlsSides.All.Select(MemberTls.Mount),
-            ],
-        };
+    static V1Container StoreContainer(PodBuilder pod)
+    {
+        var store = pod.NewContainer(ContainerNames.Store);
+        store.Args = ServerArguments.Of(pod.Cluster.Spec, pod.Cluster.SmallestVolume);
+        store.Ports =
+        [
+            Ports.OfContainer("client", Ports.Client),
+            Ports.OfContainer("peer", Ports.Peer),
+            Ports.OfContainer("metrics", Ports.Metrics),
+        ];
+        store.Resources = ContainerResources.Store(pod.Cluster.Spec);
+        store.VolumeMounts = [PodVolumes.Data()];
+        // Startup: five minutes, for a log to be replayed. Liveness fails only if the replica loop is blocked, and
+        // tolerates that for a minute. Restarts would make a lost quorum or a slow disk worse.
+        // The initial delays cover a normal start, for which each failed probe would be a Warning event.
+        store.StartupProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 2, failureThreshold: 150);
+        store.LivenessProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 10, failureThreshold: 6);
+        // If all members are corrupt, each serves what it can read, and the Service must keep its endpoints.
+        store.ReadinessProbe = Probe("/readyz?degraded=true", delaySeconds: 4, periodSeconds: 3, failureThreshold: 3);
+        return store;
+    }
 
     static List<string> Arguments(StoreCluster cluster, MemberName member, BootstrapMode mode, string clusterToken)
     {
@@ -228,7 +184,7 @@ public static class MemberStatefulSet
             $"--data-dir=/data/{member}",
             $"--advertise-client-urls={member.ClientUrl(space, client)}{Outside(cluster, member, client)}",
             $"--listen-peer-urls=https://0.0.0.0:{Ports.Peer}",
-            $"{PeerUrlFlag}{member.PeerUrl(space)}",
+            $"{MemberName.PeerUrlFlag}{member.PeerUrl(space)}",
             // Probes and Prometheus have no certificates; what is told here is no secret.
             $"--listen-metrics-urls=http://0.0.0.0:{Ports.Metrics}",
             $"--initial-cluster={mode.InitialCluster}",
@@ -240,28 +196,25 @@ public static class MemberStatefulSet
 
     static string Outside(StoreCluster cluster, MemberName member, string scheme)
     {
-        if (MemberService.AddressOf(cluster, member) is not { } address)
+        if (member.ExternalAddress(cluster) is not { } address)
             return "";
         var host = address.Contains(':', StringComparison.Ordinal) ? $"[{address}]" : address;
         return $",{scheme}://{host}:{Ports.Client}";
     }
 
-    /// <summary>What every container of the store's image may do.</summary>
-    internal static V1SecurityContext Restricted() =>
-        new()
-        {
-            AllowPrivilegeEscalation = false,
-            ReadOnlyRootFilesystem = true,
-            Capabilities = new V1Capabilities { Drop = ["ALL"] },
-        };
-
-    static V1Probe Probe(string path, int delaySeconds, int periodSeconds, int failureThreshold) =>
+    internal static V1Probe Probe(
+        string path,
+        int delaySeconds,
+        int periodSeconds,
+        int failureThreshold,
+        string port = "metrics"
+    ) =>
         new()
         {
             HttpGet = new V1HTTPGetAction
             {
                 Path = path,
-                Port = "metrics",
+                Port = port,
                 Scheme = "HTTP",
             },
             InitialDelaySeconds = delaySeconds,

@@ -20,13 +20,13 @@ public sealed record PodDryRun(string Template, Decision.Decline? Refusal, DateT
     {
         var (template, old) = (rendered.Spec.Template.Metadata.Annotations[Annotations.Render], member.Pod!);
         return
-            view.Trial is { } trial
+            view.Observed<PodDryRun>() is { } trial
             && trial.Template == template
             // A refusal holds for all members. Otherwise their trials would displace each other without end.
             && (trial.Refusal is not null || (trial.Replaces ?? old.Uid()) == old.Uid())
             && view.ObservedAt - trial.At < Validity
             ? trial.Refusal
-            : new Decision.Act(new Step.TryPod(Pod(rendered), template, Admitted(member, Pod(rendered).Spec), old));
+            : new TryPod(Pod(rendered), template, Admitted(member, Pod(rendered).Spec), old);
     }
 
     /// <summary>Adds what admission added to the old pod: injected containers, the default priority class and the

@@ -126,7 +126,7 @@ public sealed class CrdTests
             .Split("---\n")
             .Single(document => document.Contains(ACluster, StringComparison.Ordinal));
         var sample = Yaml.Read<StoreCluster>(text);
-        Assert.Null(SpecValidation.Check(sample));
+        Assert.Null(SpecValidation.Check(Planner.Features, sample));
         Assert.Equal(3, sample.Spec.Replicas);
     }
 
@@ -134,7 +134,7 @@ public sealed class CrdTests
     public void Status_survives_a_round_trip_unchanged()
     {
         var status = StatusReport.Build(
-            Diagnosis.Of(new World().Formed(3).View()),
+            Planner.Diagnose(new World().Formed(3).View()),
             new Plan(null, RuleId.Steady, []),
             error: null
         );

@@ -234,6 +234,7 @@ public sealed class FieldTests
                         new ClusterView
                         {
                             Cluster = cluster,
+                            Features = Planner.Features,
                             ObservedAt = World.Now,
                             DefaultImage = World.Image,
                         },

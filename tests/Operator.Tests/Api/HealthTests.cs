@@ -206,10 +206,12 @@ public sealed class HealthTests
     }
 
     static ClusterView Throttled() =>
-        Three().Status(status => status with { DefaultImage = World.Image }).View() with
+        Three()
+            .Status(status => status with { DefaultImage = World.Image })
+            .View()
+            .With(new RolloutObservation { IsAdmitted = false }) with
         {
             DefaultImage = "localhost/store:next",
-            HasTurn = false,
         };
 
     static void Unschedulable(MemberBuilder member)
@@ -229,7 +231,7 @@ public sealed class HealthTests
 
     static StoreCluster Reported(ClusterView view)
     {
-        var diagnosis = Diagnosis.Of(view);
+        var diagnosis = Planner.Diagnose(view);
         return view.Cluster with { Status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null) };
     }
 

@@ -43,7 +43,7 @@ public sealed partial class PageTests
             .Split("| rule | does | blocks with |")[1];
         var rows = table.Split("\n\n")[0].Split('\n').Where(row => row.StartsWith("| ", StringComparison.Ordinal));
         Assert.Equal(
-            Planner.Rules.Select(rule => rule.Id.ToString()),
+            new World().View().Rules.Select(rule => rule.Name),
             rows.SelectMany(row => row.Split('|')[1].Trim().Split(", "))
         );
     }
@@ -68,7 +68,9 @@ public sealed partial class PageTests
             );
             one["metadata"] ??= new JsonObject { ["name"] = "example" };
             if (kind == nameof(StoreCluster))
-                Assert.Null(SpecValidation.Check(KubernetesJson.Deserialize<StoreCluster>(one.ToJsonString())));
+                Assert.Null(
+                    SpecValidation.Check(Planner.Features, KubernetesJson.Deserialize<StoreCluster>(one.ToJsonString()))
+                );
         }
 
         foreach (var patch in Patch().Matches(text).Cast<Match>())

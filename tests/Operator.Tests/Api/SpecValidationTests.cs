@@ -14,7 +14,7 @@ public sealed class SpecValidationTests
             + " podTemplate: { spec: { containers: [{ name: store, resources: { limits: { memory: 255Mi } } }] } } }"
     )]
     public void What_CEL_cannot_check_is_reported_with_its_field(string field, string spec) =>
-        Assert.StartsWith(field, SpecValidation.Check(Read(spec)), StringComparison.Ordinal);
+        Assert.StartsWith(field, SpecValidation.Check(Planner.Features, Read(spec)), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("{}")]
@@ -30,7 +30,8 @@ public sealed class SpecValidationTests
     [InlineData("podTemplate: { metadata: { labels: { team: payments } }, spec: { volumes: [{ name: scratch }] } }")]
     [InlineData("podTemplate: { spec: { containers: [{ name: store, resources: { limits: { memory: 256Mi } } }] } }")]
     [InlineData("podTemplate: { spec: { containers: [{ name: log, resources: { limits: { memory: 64Mi } } }] } }")]
-    public void A_spec_that_is_fine_is_accepted(string spec) => Assert.Null(SpecValidation.Check(Read(spec)));
+    public void A_spec_that_is_fine_is_accepted(string spec) =>
+        Assert.Null(SpecValidation.Check(Planner.Features, Read(spec)));
 
     [Fact]
     public void The_order_of_added_labels_restarts_nobody()
@@ -93,7 +94,7 @@ public sealed class SpecValidationTests
         var member = new MemberName("orders", 1);
         var cluster = Read(spec);
         return MemberStatefulSet
-            .Build(cluster, member, BootstrapMode.Sealed(member, "shop"), "token", "store:1")
+            .Build(Planner.Features, cluster, member, BootstrapMode.Sealed(member, "shop"), "token", "store:1")
             .Spec.Template.Metadata.Annotations[Annotations.Render];
     }
 

@@ -14,15 +14,15 @@ public sealed class AuthTests
 
     [Fact]
     public void The_first_thing_is_a_note_in_status() =>
-        Acts<Step.TakeAuth>(Asking(), new AuthObservation { Enabled = false, Root = Secret });
+        Acts<TakeAuth>(Asking(), new AuthObservation { Enabled = false, Root = Secret });
 
     [Fact]
     public void The_operator_has_a_password_before_anybody_is_asked_for_one() =>
-        Acts<Step.CreateLogin>(Asking(taken: true), new AuthObservation { Enabled = false, Root = Secret });
+        Acts<CreateLogin>(Asking(taken: true), new AuthObservation { Enabled = false, Root = Secret });
 
     [Fact]
     public void It_is_turned_on_when_both_passwords_are_at_hand() =>
-        Acts<Step.EnableAuth>(
+        Acts<EnableAuth>(
             Asking(taken: true),
             new AuthObservation
             {
@@ -34,7 +34,7 @@ public sealed class AuthTests
 
     [Fact]
     public void A_user_that_the_operator_has_lost_is_restored_by_root() =>
-        Acts<Step.RestoreLogin>(Asking(taken: true), On() with { LoggedInAs = LoginUser.Root });
+        Acts<RestoreLogin>(Asking(taken: true), On() with { LoggedInAs = LoginUser.Root });
 
     /// <summary>kubectl delete secrets --all.</summary>
     [Fact]
@@ -43,21 +43,21 @@ public sealed class AuthTests
         foreach (var root in new[] { Secret, new RootSecret(null, Reason.RootSecretMissing) })
         {
             var lost = On() with { Root = root, RootHasPassword = false, LoginSecretUid = null };
-            Assert.Equal(SystemUser.Operator, Acts<Step.CreateLogin>(Asking(taken: true), lost).Login);
+            Assert.Equal(SystemUser.Operator, Acts<CreateLogin>(Asking(taken: true), lost).Login);
             var made = lost with { LoginSecretUid = "2", IsLoginSecretNew = true };
-            Acts<Step.RenewLogin>(Asking(taken: true), made);
+            Acts<RenewLogin>(Asking(taken: true), made);
         }
     }
 
     [Fact]
     public void A_password_that_root_is_refused_with_is_set() =>
-        Acts<Step.SetRootPassword>(Asking(taken: true), On() with { RootHasPassword = false });
+        Acts<SetRootPassword>(Asking(taken: true), On() with { RootHasPassword = false });
 
     [Fact]
     public void A_password_that_root_has_is_noted() =>
         Assert.Equal(
             "root/password@7",
-            Acts<Step.LatchRootPassword>(Asking(taken: true), On() with { RootHasPassword = true }).Version
+            Acts<LatchRootPassword>(Asking(taken: true), On() with { RootHasPassword = true }).Version
         );
 
     [Fact]
@@ -70,13 +70,13 @@ public sealed class AuthTests
 
     [Fact]
     public void It_is_turned_off_by_whoever_turned_it_on() =>
-        Acts<Step.DisableAuth>(Indifferent(), On() with { Root = null });
+        Acts<DisableAuth>(Indifferent(), On() with { Root = null });
 
     [Fact]
     public void The_operators_user_goes_before_the_note_does()
     {
-        Acts<Step.DeleteLogin>(Indifferent(), new AuthObservation { Enabled = false, LoginSecretUid = "1" });
-        Acts<Step.ReleaseAuth>(Indifferent(), new AuthObservation { Enabled = false });
+        Acts<DeleteLogin>(Indifferent(), new AuthObservation { Enabled = false, LoginSecretUid = "1" });
+        Acts<ReleaseAuth>(Indifferent(), new AuthObservation { Enabled = false });
     }
 
     [Fact]
@@ -163,23 +163,24 @@ public sealed class AuthTests
         {
             Refusals = new Dictionary<MemberName, string> { [new MemberName("orders", 2)] = "invalid auth token" },
         };
-        Assert.Null(Diagnosis.Of(view).Find("orders-2")!.Loss);
-        Assert.Null(Planner.Decide(Diagnosis.Of(view)).Step);
+        Assert.Null(Planner.Diagnose(view).Find("orders-2")!.Loss);
+        Assert.Null(Planner.Decide(Planner.Diagnose(view)).Step);
     }
 
     static void Unusable(RootSecret verdict, string reason, string words)
     {
         var world = Asking(taken: true).Spec(spec => spec with { Replicas = 5 });
-        var view = world.View() with
-        {
-            Auth = new AuthObservation
-            {
-                Enabled = false,
-                Root = verdict,
-                LoginSecretUid = "1",
-            },
-        };
-        var diagnosis = Diagnosis.Of(view);
+        var view = world
+            .View()
+            .With(
+                new AuthObservation
+                {
+                    Enabled = false,
+                    Root = verdict,
+                    LoginSecretUid = "1",
+                }
+            );
+        var diagnosis = Planner.Diagnose(view);
         var plan = Planner.Decide(diagnosis);
         Assert.IsType<Step.StartOperation>(plan.Step);
         Assert.Equal(reason, Assert.Single(plan.Blocked).Reason.ToString());
@@ -188,7 +189,7 @@ public sealed class AuthTests
             .Conditions!.Single(condition => condition.Type == ConditionTypes.AuthReady);
         Assert.Equal(("False", reason), (condition.Status, condition.Reason));
         Assert.Contains(words, condition.Message, StringComparison.Ordinal);
-        var rested = Diagnosis.Of(Asking(taken: true).View() with { Auth = view.Auth });
+        var rested = Planner.Diagnose(Asking(taken: true).View().With(view.Auth));
         var ready = StatusReport
             .Build(rested, Planner.Decide(rested), error: null)
             .Conditions!.Single(condition => condition.Type == ConditionTypes.Ready);
@@ -200,12 +201,12 @@ public sealed class AuthTests
     public void Backup_agents_get_a_login_of_their_own_that_can_back_up_and_nothing_else()
     {
         var (world, uid) = (BackedUp(), "2");
-        Assert.Equal(SystemUser.Agents, Acts<Step.CreateLogin>(world, On()).Login);
+        Assert.Equal(SystemUser.Agents, Acts<CreateLogin>(world, On()).Login);
         var secret = new AgentAccess { SecretUid = uid };
         // Nobody said yet what members know.
         Assert.Null(PlanOf(world, On() with { Agents = secret }).Step);
-        Acts<Step.GiveAgentsRole>(world, On() with { Agents = secret with { Given = false } });
-        var latched = Acts<Step.LatchAgents>(world, On() with { Agents = secret with { Given = true } });
+        Acts<GiveAgentsRole>(world, On() with { Agents = secret with { Given = false } });
+        var latched = Acts<LatchAgents>(world, On() with { Agents = secret with { Given = true } });
         Assert.Equal($"{SystemUser.BackupRole}@{uid}", latched.Access);
     }
 
@@ -235,11 +236,11 @@ public sealed class AuthTests
         var agents = new AgentAccess { SecretUid = "2" };
         Assert.Equal(
             SystemUser.Agents,
-            Acts<Step.DeleteLogin>(Asking(taken: true, "root/password@7"), On() with { Agents = agents }).Login
+            Acts<DeleteLogin>(Asking(taken: true, "root/password@7"), On() with { Agents = agents }).Login
         );
         Assert.Equal(
             SystemUser.Agents,
-            Acts<Step.DeleteLogin>(Indifferent(), On() with { Enabled = false, Agents = agents }).Login
+            Acts<DeleteLogin>(Indifferent(), On() with { Enabled = false, Agents = agents }).Login
         );
     }
 
@@ -274,8 +275,7 @@ public sealed class AuthTests
 
     static World Indifferent() => new World().Formed(3).Status(status => status with { Auth = new AuthStatus() });
 
-    static Plan PlanOf(World world, AuthObservation auth) =>
-        Planner.Decide(Diagnosis.Of(world.View() with { Auth = auth }));
+    static Plan PlanOf(World world, AuthObservation auth) => Planner.Decide(Planner.Diagnose(world.View().With(auth)));
 
     static TStep Acts<TStep>(World world, AuthObservation auth)
         where TStep : Step => Assert.IsType<TStep>(PlanOf(world, auth).Step);

@@ -430,7 +430,7 @@ public sealed class BackupReadyTests
         };
 
     static StoreClusterStatus Build(World world) =>
-        StatusReport.Build(Diagnosis.Of(world.View()), world.Plan(), error: null);
+        StatusReport.Build(Planner.Diagnose(world.View()), world.Plan(), error: null);
 
     static V1Condition Condition(StoreClusterStatus status) =>
         status.Conditions!.Single(condition => condition.Type == ConditionTypes.BackupReady);

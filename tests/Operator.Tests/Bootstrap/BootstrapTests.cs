@@ -14,7 +14,7 @@ public sealed class BootstrapTests
         var world = new World()
             .Formed(3)
             .Status(status => status with { ClusterId = null, FormedAt = null, MemberHighWater = null });
-        Assert.IsType<Step.LatchFormed>(world.Plan().Step);
+        Assert.IsType<LatchFormed>(world.Plan().Step);
         foreach (var number in new[] { 1, 2, 3 })
             world.Member(number, member => member.HasSet = false);
         var plan = world.Plan();
@@ -31,21 +31,21 @@ public sealed class BootstrapTests
             world.Member(number, member =>
                 (member.HasSet, member.HasPod, member.IsListed, member.Answers) = (false, false, false, false)
             );
-        Assert.Equal(3, Assert.IsType<Step.TakeUp>(world.Plan().Step).Kept.Members.Count);
+        Assert.Equal(3, Assert.IsType<TakeUp>(world.Plan().Step).Kept.Members.Count);
     }
 
     [Fact]
     public void A_new_cluster_is_named_before_anything_else()
     {
         var plan = new World().NoServices().Plan();
-        Assert.Equal(new Step.MintToken(null), plan.Step);
+        Assert.Equal(new MintToken(null), plan.Step);
     }
 
     [Fact]
     public void A_lost_status_finds_its_token_again_on_a_StatefulSet()
     {
         var plan = new World().Formed(3).NoStatus().Plan();
-        Assert.Equal("token", Assert.IsType<Step.MintToken>(plan.Step).Recovered);
+        Assert.Equal("token", Assert.IsType<MintToken>(plan.Step).Recovered);
     }
 
     [Theory]
@@ -94,7 +94,7 @@ public sealed class BootstrapTests
 
     [Fact]
     public void A_seed_that_answers_is_latched() =>
-        Assert.Equal(new Step.LatchFormed("cafe"), Forming(_ => { }).Plan().Step);
+        Assert.Equal(new LatchFormed("cafe"), Forming(_ => { }).Plan().Step);
 
     [Fact]
     public void A_formed_cluster_seals_its_seed()
@@ -109,8 +109,8 @@ public sealed class BootstrapTests
     [Fact]
     public void Sealing_asks_for_no_restart() =>
         Assert.False(
-            Diagnosis
-                .Of(new World().Formed(1).Member(1, seed => seed.BootstrapMode = BootstrapKind.Form).View())
+            Planner
+                .Diagnose(new World().Formed(1).Member(1, seed => seed.BootstrapMode = BootstrapKind.Form).View())
                 .Members[0]
                 .Outdated
         );
@@ -119,7 +119,7 @@ public sealed class BootstrapTests
     public void A_cluster_is_never_formed_again_when_members_of_it_exist_but_do_not_answer()
     {
         var world = new World().Formed(3).NoStatus().Named().NoQuorum();
-        var kept = Assert.IsType<Step.TakeUp>(world.Plan().Step).Kept;
+        var kept = Assert.IsType<TakeUp>(world.Plan().Step).Kept;
         Assert.Equal(["orders-1", "orders-2", "orders-3"], kept.Members.Select(member => $"{member}"));
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.HasClaim = false);
@@ -130,7 +130,7 @@ public sealed class BootstrapTests
 
     [Fact]
     public void A_lost_status_is_latched_again_from_members_that_answer() =>
-        Assert.Equal(new Step.LatchFormed("cafe"), new World().Formed(3).NoStatus().Named().Plan().Step);
+        Assert.Equal(new LatchFormed("cafe"), new World().Formed(3).NoStatus().Named().Plan().Step);
 
     [Fact]
     public void A_corrected_image_reaches_a_seed_that_could_not_be_pulled()
@@ -158,12 +158,12 @@ public sealed class BootstrapTests
         var view = new World().View() with { Claims = [claim] };
         Assert.Contains(
             $"{Annotations.ClusterToken}={claim.Metadata.Uid}",
-            Assert.Single(Planner.Decide(Diagnosis.Of(view)).Blocked).Message,
+            Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked).Message,
             StringComparison.Ordinal
         );
         claim.Metadata.Annotations = new Dictionary<string, string> { [Annotations.ClusterToken] = claim.Metadata.Uid };
-        var minted = Assert.IsType<Step.MintToken>(Planner.Decide(Diagnosis.Of(view)).Step);
-        var status = new Step.LatchToken(claim.Metadata.Uid, minted).Record(new StoreClusterStatus(), World.Now);
+        var minted = Assert.IsType<MintToken>(Planner.Decide(Planner.Diagnose(view)).Step);
+        var status = new LatchToken(claim.Metadata.Uid, minted).Record(new StoreClusterStatus(), World.Now);
         Assert.Equal(World.Now, status.FormedAt);
         Assert.Null(status.Operation);
     }
@@ -176,7 +176,7 @@ public sealed class BootstrapTests
         var claim = Made("data-orders-1-0");
         claim.Metadata.Labels = Labels.OfClaim(new MemberName("shop", 2));
         claim.Metadata.Annotations = new Dictionary<string, string> { [Annotations.ClusterToken] = "token" };
-        var plan = Planner.Decide(Diagnosis.Of(new World().View() with { Claims = [claim] }));
+        var plan = Planner.Decide(Planner.Diagnose(new World().View() with { Claims = [claim] }));
         Assert.Null(plan.Step);
         Assert.Contains("make claim data-shop-2-0", Assert.Single(plan.Blocked).Message, StringComparison.Ordinal);
     }
@@ -199,7 +199,7 @@ public sealed class BootstrapTests
         });
         Assert.Null(world.Plan().Step);
         world.Member(1, seed => seed.UnreadyFor = TimeSpan.FromMinutes(2));
-        var kept = Assert.IsType<Step.TakeUp>(world.Plan().Step).Kept;
+        var kept = Assert.IsType<TakeUp>(world.Plan().Step).Kept;
         Assert.Equal("orders-1", Assert.Single(kept.Members).ToString());
     }
 

@@ -60,15 +60,12 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
                 Stop
             )
         );
-        await SaysAsync(
-            "CertificatePending",
-            $"Certificate {CertificateNames.Operator(Name)}; it has said nothing yet"
-        );
+        await SaysAsync("CertificatePending", $"Certificate {SecretNames.Operator(Name)}; it has said nothing yet");
         await ControlPlane.UntilAsync("the operator's and applications' are asked for", async () =>
             (await CertificatesAsync()).Count >= 2
         );
         var first = (await CertificatesAsync()).Single(certificate =>
-            certificate.Metadata.Name == CertificateNames.Operator(Name)
+            certificate.Metadata.Name == SecretNames.Operator(Name)
         );
         Assert.Equal(
             ("corporate", "Issuer", "cert-manager.io", made.Metadata.Uid),
@@ -107,7 +104,7 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
     {
         var before = await CertificatesAsync();
         var member = before.Single(certificate =>
-            certificate.Metadata.Name == CertificateNames.Member(new MemberName(Name, 1), TlsSide.Client)
+            certificate.Metadata.Name == SecretNames.Member(new MemberName(Name, 1), TlsSide.Client)
         );
         await plane.Client.CustomObjects.PatchNamespacedCustomObjectAsync(
             Patch(new { metadata = new { annotations = new { theirs = "kept" } } }),
@@ -128,9 +125,7 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
             )
         );
         string Operators(IEnumerable<ManagedCertificate> all) =>
-            all.Single(certificate =>
-                certificate.Metadata.Name == CertificateNames.Operator(Name)
-            ).Metadata.ResourceVersion;
+            all.Single(certificate => certificate.Metadata.Name == SecretNames.Operator(Name)).Metadata.ResourceVersion;
         Assert.Equal(Operators(before), Operators(await CertificatesAsync()));
     }
 

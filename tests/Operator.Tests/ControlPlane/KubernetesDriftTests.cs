@@ -43,7 +43,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
                 """{"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.7"}]}}}"""
             );
             await BootstrapAsync("edited");
-            await UntilAsync<ManagedCertificate>(CertificateNames.Applications("issued"));
+            await UntilAsync<ManagedCertificate>(SecretNames.Applications("issued"));
             var kinds = new[]
             {
                 await EditAllAsync<V1Service>("edited"),
@@ -116,8 +116,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
         await Edits<V1PodDisruptionBudget>("edited", "edited")
             .MakeAsync("""{"spec": {"minAvailable": null, "maxUnavailable": 3}}""");
         await Edits<PodMonitor>("edited", "edited").MakeAsync(Add("namespaceSelector", """{"any": true}"""));
-        await Edits<ManagedCertificate>("issued", CertificateNames.Applications("issued"))
-            .MakeAsync(Add("isCA", "true"));
+        await Edits<ManagedCertificate>("issued", SecretNames.Applications("issued")).MakeAsync(Add("isCA", "true"));
         var set = Edits<V1StatefulSet>("edited", "edited-1");
         await set.MakeAsync(Add("template/spec/containers/0/args/-", "\"--force-new-cluster\""));
         await set.MakeAsync(Add("template/spec/containers/-", """{"name": "extra", "image": "extra"}"""));
@@ -205,7 +204,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     {
         await UntilAsync<V1Pod>($"{cluster}-1-0");
         var status = (await plane.ReadAsync(cluster)).Status!;
-        var formed = new Step.LatchFormed("cafe").Record(status, DateTime.UtcNow);
+        var formed = new LatchFormed("cafe").Record(status, DateTime.UtcNow);
         var patch = new JsonObject
         {
             ["op"] = "replace",

@@ -242,7 +242,14 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     {
         var member = new MemberName("a", 1);
         var ticket = BootstrapMode.Form(member, policies.Namespace);
-        var set = MemberStatefulSet.Build(Cluster(policies, spec), member, ticket, "token", World.Image);
+        var set = MemberStatefulSet.Build(
+            Planner.Features,
+            Cluster(policies, spec),
+            member,
+            ticket,
+            "token",
+            World.Image
+        );
         set.Metadata.OwnerReferences = null;
         return set;
     }

@@ -53,7 +53,9 @@ public sealed class KubernetesQuotaTests(ControlPlane plane)
         var member = new MemberName(cluster.Metadata.Name, number);
         // The first member's pod, which has the init containers.
         var ticket = new BootstrapMode(BootstrapKind.Form, "");
-        var pod = MemberStatefulSet.Build(cluster, member, ticket, "token", "localhost/store:dev").Spec.Template.Spec;
+        var pod = MemberStatefulSet
+            .Build(Planner.Features, cluster, member, ticket, "token", "localhost/store:dev")
+            .Spec.Template.Spec;
         pod.Volumes.Add(
             new()
             {

@@ -203,7 +203,7 @@ public sealed class HostileAgentTests
                     {
                         Containers =
                         [
-                            new V1Container { Name = AgentContainer.Name, Args = ["--location=s3://backups"] },
+                            new V1Container { Name = ContainerNames.Agent, Args = ["--location=s3://backups"] },
                         ],
                     },
                     Status = new V1PodStatus { Phase = "Running", PodIP = "10.0.0.1" },

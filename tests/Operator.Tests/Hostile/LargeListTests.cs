@@ -41,7 +41,7 @@ public sealed class LargeListTests
             TestContext.Current.CancellationToken
         );
         Assert.Equal("orders-client-tls", Assert.Single(view.Secrets).Metadata.Name);
-        Assert.Empty(view.Given);
+        Assert.Empty(view.Tls.ExternalSecrets);
     }
 
     /// <summary>Until it has a name of its own, each pass lists the volume claims.</summary>

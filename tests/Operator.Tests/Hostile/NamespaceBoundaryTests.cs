@@ -129,7 +129,7 @@ public sealed class NamespaceBoundaryTests
     {
         var view = Balanced(address, allowed);
         var signed = ManagedCertificates.Build(view.Cluster, OfMember(view) with { Names = [address] });
-        view = view with { Managed = [signed] };
+        view = view.With(view.Tls with { Certificates = [signed] });
         Assert.Contains(address, OfMember(view).Names);
         Assert.Null(CertificateNames.LeftOut(view, new MemberName("orders", 1)));
         signed.Metadata.OwnerReferences[0].Uid = "another";
@@ -155,7 +155,7 @@ public sealed class NamespaceBoundaryTests
     }
 
     static DesiredCertificate OfMember(ClusterView view) =>
-        DesiredCertificate.OfAll(Diagnosis.Of(view), TlsSide.Client).Single(one => one.Member is not null);
+        DesiredCertificate.OfAll(Planner.Diagnose(view), TlsSide.Client).Single(one => one.Member is not null);
 
     /// <summary>One member, whose load balancer has this name or address.</summary>
     static ClusterView Balanced(string address, string? allowed)
@@ -233,7 +233,7 @@ public sealed class NamespaceBoundaryTests
                 .Spec(spec => spec with { Tls = new TlsSpec { Client = new ClientTlsSpec { Issuer = issuer } } })
                 .View();
             cluster.Cluster.Metadata.NamespaceProperty = @namespace;
-            return Diagnosis.Of(cluster with { Platform = Default });
+            return Planner.Diagnose(cluster with { Platform = Default });
         }
 
         Assert.Empty(
@@ -268,5 +268,7 @@ public sealed class NamespaceBoundaryTests
     }
 
     static string? Refusal(Func<StoreClusterSpec, StoreClusterSpec> change, PlatformPolicy? limits = null) =>
-        Diagnosis.Of(new World().Spec(change).NoServices().View() with { Platform = limits ?? Default }).InvalidSpec;
+        Planner
+            .Diagnose(new World().Spec(change).NoServices().View() with { Platform = limits ?? Default })
+            .InvalidSpec;
 }

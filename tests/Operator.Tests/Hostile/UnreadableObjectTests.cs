@@ -232,7 +232,7 @@ public sealed class UnreadableObjectTests
             world.Member(2, member => member.Version = text);
         else if (what == "an event says why there is no pod")
             world.Member(2, member => member.HasPod = false).WarningEvent("set-2", "FailedCreate", text);
-        var diagnosis = Diagnosis.Of(world.View());
+        var diagnosis = Planner.Diagnose(world.View());
         var error = what == "a webhook refuses the pod of a member" ? text : null;
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error);
         using var item = JsonDocument.Parse(
@@ -289,7 +289,7 @@ public sealed class UnreadableObjectTests
         {
             Unreadable = [.. store.UnreadableOf(orders).Select(flaw => $"{flaw.Kind} {flaw.Key.Name}: {flaw.Why}")],
         };
-        var plan = Planner.Decide(Diagnosis.Of(view));
+        var plan = Planner.Decide(Planner.Diagnose(view));
         Assert.Equal((null, Reason.ObjectUnreadable), (plan.Step, plan.Blocked[^1].Reason));
     }
 

@@ -79,7 +79,7 @@ public sealed class SafetyTests
         var world = new World().Formed(3);
         foreach (var number in new[] { 2, 3 })
             world.Member(number, member => (member.IsListed, member.Answers) = (isListed, false));
-        Assert.Contains(words, MemberListAgreement.Lacks(Diagnosis.Of(world.View())), StringComparison.Ordinal);
+        Assert.Contains(words, MemberListAgreement.Lacks(Planner.Diagnose(world.View())), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class SafetyTests
         {
             StatefulSets = sets,
         };
-        var plan = Planner.Decide(Diagnosis.Of(view));
+        var plan = Planner.Decide(Planner.Diagnose(view));
         Assert.Null(plan.Step);
         Assert.Equal(Reason.StorageUnchangeable, Assert.Single(plan.Blocked).Reason);
     }
@@ -109,7 +109,7 @@ public sealed class SafetyTests
         {
             StatefulSets = sets,
         };
-        Assert.Empty(Planner.Decide(Diagnosis.Of(view)).Blocked);
+        Assert.Empty(Planner.Decide(Planner.Diagnose(view)).Blocked);
     }
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed class SuspendTests
     public void Members_stop_the_leader_last_and_start_again()
     {
         var world = new World().Formed(3).Spec(spec => spec with { Suspend = true });
-        var leader = Diagnosis.Of(world.View()).Leader!.Name;
+        var leader = Planner.Diagnose(world.View()).Leader!.Name;
         var first = Assert.IsType<Step.ScaleStatefulSet>(world.Plan().Step);
         Assert.Equal(0, first.Replicas);
         Assert.NotEqual(leader, first.Member);
@@ -43,7 +43,7 @@ public sealed class SuspendTests
         Assert.Contains("volume claim data-orders-2-0 is gone", Words(), StringComparison.Ordinal);
         Assert.Contains("take spec.claimRef off", Words(), StringComparison.Ordinal);
 
-        string Words() => SuspendRules.Words(Diagnosis.Of(world.View()));
+        string Words() => SuspendRules.Words(Planner.Diagnose(world.View()));
     }
 
     [Fact]

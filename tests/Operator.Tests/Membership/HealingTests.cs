@@ -40,7 +40,7 @@ public sealed class HealingTests
     public void A_node_that_is_lost_tomorrow_by_the_operators_clock_is_lost_and_the_clock_is_named()
     {
         var world = new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: -86400));
-        Assert.Equal(Reason.NodeLost, Diagnosis.Of(world.View()).Find("orders-3")!.Loss?.Reason);
+        Assert.Equal(Reason.NodeLost, Planner.Diagnose(world.View()).Find("orders-3")!.Loss?.Reason);
         Blocked("FailoverDelay", world);
         Assert.Contains(world.Plan().Blocked, blocked =>
             blocked.Message!.EndsWith("set the clock of the operator's node right", StringComparison.Ordinal)
@@ -138,7 +138,7 @@ public sealed class HealingTests
         Assert.Null(status.Operation);
     }
 
-    public static TheoryData<string, bool> Homes =>
+    public static TheoryData<string, bool> VolumeNodes =>
         new()
         {
             { "gone", true },
@@ -149,7 +149,7 @@ public sealed class HealingTests
 
     /// <summary>The scheduler has the same words for all of them.</summary>
     [Theory]
-    [MemberData(nameof(Homes))]
+    [MemberData(nameof(VolumeNodes))]
     public void A_volume_whose_node_is_gone_is_lost_and_one_whose_node_is_full_tainted_or_cordoned_is_not(
         string home,
         bool lost
@@ -171,7 +171,7 @@ public sealed class HealingTests
             })
             .View() with
         {
-            Homes = new Dictionary<string, VolumeNodeAffinity>
+            VolumeNodes = new Dictionary<string, VolumeNodeAffinity>
             {
                 ["data-orders-2-0"] = home switch
                 {
@@ -182,7 +182,7 @@ public sealed class HealingTests
                 },
             },
         };
-        Assert.Equal(lost, Planner.Decide(Diagnosis.Of(view)).Step is Step.StartRemoval);
+        Assert.Equal(lost, Planner.Decide(Planner.Diagnose(view)).Step is Step.StartRemoval);
     }
 
     /// <summary>A zone whose only node is replaced by an upgrade has another one in some minutes.</summary>
@@ -279,7 +279,7 @@ public sealed class HealingTests
             .Member(4, member => member.LosesItsDisk());
         Removes(Orders(2), world.Plan());
         world.Member(2, member => member.Removed = VolumeIdentity.Leaving);
-        Assert.Equal(new Step.RemoveMember(Orders(2), 2), world.Operation(Operations.Remove, 2).Plan().Step);
+        Assert.Equal(new RemoveMember(Orders(2), 2), world.Operation(Operations.Remove, 2).Plan().Step);
     }
 
     [Fact]
@@ -381,7 +381,7 @@ public sealed class HealingTests
     [Fact]
     public void A_member_that_is_gone_is_named_in_status()
     {
-        var diagnosis = Diagnosis.Of(
+        var diagnosis = Planner.Diagnose(
             new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: 500)).View()
         );
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);

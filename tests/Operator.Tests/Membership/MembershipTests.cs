@@ -37,10 +37,7 @@ public sealed class MembershipTests
 
     [Fact]
     public void A_new_member_is_first_a_learner() =>
-        Assert.Equal(
-            new Step.AddLearner(Orders(2), "https://orders-2-0.orders-peers.shop.svc:2380"),
-            Joining().Plan().Step
-        );
+        Assert.Equal(new AddLearner(Orders(2), "https://orders-2-0.orders-peers.shop.svc:2380"), Joining().Plan().Step);
 
     [Fact]
     public void A_learner_that_was_added_gets_its_pod_with_everybodys_address()
@@ -67,7 +64,7 @@ public sealed class MembershipTests
 
     [Fact]
     public void A_learner_that_has_caught_up_is_promoted() =>
-        Assert.Equal(new Step.Promote(Orders(2), 2), Joining().Member(2, Learner()).Plan().Step);
+        Assert.Equal(new Promote(Orders(2), 2), Joining().Member(2, Learner()).Plan().Step);
 
     [Fact]
     public void A_learner_that_was_promoted_ends_the_operation() =>
@@ -109,7 +106,7 @@ public sealed class MembershipTests
         var view = new World().Formed(3).View();
         var members = view.Membership!.Members.Select(member => member.Id == 3 ? member with { Name = null } : member);
         var plan = Planner.Decide(
-            Diagnosis.Of(view with { Membership = view.Membership with { Members = [.. members] } })
+            Planner.Diagnose(view with { Membership = view.Membership with { Members = [.. members] } })
         );
         Assert.Null(plan.Step);
         Assert.Equal(Reason.ForeignMember, Assert.Single(plan.Blocked).Reason);
@@ -125,7 +122,7 @@ public sealed class MembershipTests
     [Fact]
     public void A_leader_hands_over_before_it_leaves() =>
         Assert.Equal(
-            new Step.MoveLeader(Orders(3), Orders(1), 1),
+            new MoveLeader(Orders(3), Orders(1), 1),
             Shrunk(leader: 3).Operation(Operations.Remove, 3).Plan().Step
         );
 
@@ -136,7 +133,7 @@ public sealed class MembershipTests
         var mark = Assert.IsType<Step.MarkClaim>(world.Plan().Step);
         Assert.Equal(("data-orders-2-0", VolumeIdentity.Leaving), (mark.Claim, mark.Mark.Removed));
         world.Member(2, member => member.Removed = VolumeIdentity.Leaving);
-        Assert.Equal(new Step.RemoveMember(Orders(2), 2), world.Plan().Step);
+        Assert.Equal(new RemoveMember(Orders(2), 2), world.Plan().Step);
     }
 
     [Fact]
@@ -209,16 +206,16 @@ public sealed class MembershipTests
     {
         var view = new World().Formed(3).Spec(spec => spec with { Replicas = 1 }).View();
         view.Claims[1].Metadata.DeletionTimestamp = World.Now;
-        Removes(Orders(2), Planner.Decide(Diagnosis.Of(view)));
+        Removes(Orders(2), Planner.Decide(Planner.Diagnose(view)));
     }
 
     [Fact]
     public void A_removed_members_volume_stays_while_that_of_one_that_serves_goes_with_its_pod()
     {
         var view = new World().Formed(1).Member(2, RemovedButForItsVolume).View();
-        Assert.IsType<Step.DeleteClaim>(Planner.Decide(Diagnosis.Of(view)).Step);
+        Assert.IsType<Step.DeleteClaim>(Planner.Decide(Planner.Diagnose(view)).Step);
         view.Claims[0].Metadata.DeletionTimestamp = World.Now;
-        Assert.Null(Planner.Decide(Diagnosis.Of(view)).Step);
+        Assert.Null(Planner.Decide(Planner.Diagnose(view)).Step);
     }
 
     /// <summary>Of three nodes one is away for a while, say, and members are kept apart: its pod waits for a node, and
@@ -397,7 +394,7 @@ public sealed class MembershipTests
         var view = new World().Formed(3).View();
         var stranger = new ListedMember(null, 99, ["http://10.0.0.9:2380"], Learner: false, Started: true);
         return Planner.Decide(
-            Diagnosis.Of(
+            Planner.Diagnose(
                 view with
                 {
                     Membership = view.Membership! with { Members = [.. view.Membership.Members, stranger] },

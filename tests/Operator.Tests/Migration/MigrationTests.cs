@@ -169,12 +169,20 @@ public sealed class MigrationTests
         var first = MigrationReport.Numbers(view)!;
         EtcdStatus? After(int seconds, long revision) =>
             MigrationReport.Numbers(
-                view with
-                {
-                    Cluster = view.Cluster with { Status = view.Status with { Etcd = first } },
-                    EtcdCopy = view.EtcdCopy! with { Revision = revision, CopiedRevision = revision, LagSeconds = 2 },
-                    ObservedAt = view.ObservedAt.AddSeconds(seconds),
-                }
+                (
+                    view with
+                    {
+                        Cluster = view.Cluster with { Status = view.Status with { Etcd = first } },
+                        ObservedAt = view.ObservedAt.AddSeconds(seconds),
+                    }
+                ).With(
+                    view.Observed<MigrationProgress>()! with
+                    {
+                        Revision = revision,
+                        CopiedRevision = revision,
+                        LagSeconds = 2,
+                    }
+                )
             );
         Assert.Same(first, After(seconds: 20, revision: 8));
         Assert.Equal(8, After(seconds: 40, revision: 8)!.Revision);
@@ -196,7 +204,7 @@ public sealed class MigrationTests
 
     static ConditionValue Judge(MigrationProgress said) => MigrationReport.Judge(View(said))!.Value;
 
-    static ClusterView View(MigrationProgress said) => Wanted().View() with { EtcdCopy = said };
+    static ClusterView View(MigrationProgress said) => Wanted().View().With(said);
 
     static World Wanted() =>
         new World()
@@ -217,5 +225,7 @@ public sealed class MigrationTests
             .Status(status => status with { Bootstrap = "etcd" });
 
     static V1PodSpec Pod(BootstrapMode ticket) =>
-        MemberStatefulSet.Build(Wanted().Cluster(), Seed, ticket, "token", World.Image).Spec.Template.Spec;
+        MemberStatefulSet
+            .Build(Planner.Features, Wanted().Cluster(), Seed, ticket, "token", World.Image)
+            .Spec.Template.Spec;
 }

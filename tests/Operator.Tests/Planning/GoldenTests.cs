@@ -26,7 +26,7 @@ public sealed class GoldenTests
         var cluster = Yaml.Read<StoreCluster>(File.ReadAllText(Path.Combine(path, "storecluster.yaml")));
         cluster.Metadata.NamespaceProperty = "shop";
         cluster.Metadata.Uid = "00000000-0000-0000-0000-000000000001";
-        Assert.Null(SpecValidation.Check(cluster));
+        Assert.Null(SpecValidation.Check(Planner.Features, cluster));
         var rendered = string.Join(
             "---\n",
             Objects(cluster).Select(item => YamlText.Write(JsonNode.Parse(KubernetesJson.Serialize(item))!))
@@ -62,15 +62,30 @@ public sealed class GoldenTests
             yield return SystemUser.Operator.Build(cluster, "thrown");
         if (cluster.Spec is { WantsAuth: true, Backup: not null })
             yield return SystemUser.Agents.Build(cluster, "thrown");
-        yield return MemberStatefulSet.Build(cluster, first, BootstrapMode.Form(first, "shop"), "token", image);
-        yield return MemberStatefulSet.Build(cluster, second, BootstrapMode.Join(both, "shop"), "token", image);
+        yield return MemberStatefulSet.Build(
+            Planner.Features,
+            cluster,
+            first,
+            BootstrapMode.Form(first, "shop"),
+            "token",
+            image
+        );
+        yield return MemberStatefulSet.Build(
+            Planner.Features,
+            cluster,
+            second,
+            BootstrapMode.Join(both, "shop"),
+            "token",
+            image
+        );
         foreach (
             var wanted in DesiredCertificate
                 .OfAll(
-                    Diagnosis.Of(
+                    Planner.Diagnose(
                         new ClusterView
                         {
                             Cluster = cluster,
+                            Features = Planner.Features,
                             ObservedAt = World.Now,
                             DefaultImage = image,
                             Membership = both,
@@ -92,7 +107,7 @@ public sealed class GoldenTests
         );
         yield return CertificateSecret.OfLeaf(
             cluster,
-            CertificateNames.Member(first, TlsSide.Client),
+            SecretNames.Member(first, TlsSide.Client),
             "certificate",
             "key",
             "authorities",

@@ -53,20 +53,20 @@ public sealed class InvariantTests
         Scenes.Sample(
             scene =>
             {
-                var diagnosis = Diagnosis.Of(View(scene));
+                var diagnosis = Planner.Diagnose(View(scene));
                 var step = Planner.Decide(diagnosis).Step;
                 // I8: nobody is added, removed or promoted on hearsay.
-                if (step is Step.AddLearner or Step.Promote or Step.RemoveMember or Step.MoveLeader)
+                if (step is AddLearner or Promote or RemoveMember or MoveLeader)
                     Assert.NotNull(diagnosis.View.Membership);
                 switch (step)
                 {
-                    case Step.RemoveMember remove:
+                    case RemoveMember remove:
                         Removal(diagnosis, remove);
                         break;
-                    case Step.AddLearner:
+                    case AddLearner:
                         Addition(diagnosis);
                         break;
-                    case Step.Promote promote:
+                    case Promote promote:
                         Promotion(diagnosis, promote);
                         break;
                     case Step.DeletePod delete:
@@ -94,7 +94,7 @@ public sealed class InvariantTests
         Scenes.Sample(
             scene =>
             {
-                var (first, second) = (Diagnosis.Of(View(scene)), Diagnosis.Of(View(scene)));
+                var (first, second) = (Planner.Diagnose(View(scene)), Planner.Diagnose(View(scene)));
                 var (one, other) = (Planner.Decide(first), Planner.Decide(second));
                 Assert.Equal(one.Rule, other.Rule);
                 Assert.Equal(one.Step?.GetType(), other.Step?.GetType());
@@ -112,9 +112,9 @@ public sealed class InvariantTests
             scene =>
             {
                 var view = View(scene);
-                var diagnosis = Diagnosis.Of(view);
+                var diagnosis = Planner.Diagnose(view);
                 var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), null);
-                var again = Diagnosis.Of(view with { Cluster = view.Cluster with { Status = status } });
+                var again = Planner.Diagnose(view with { Cluster = view.Cluster with { Status = status } });
                 Assert.Equal(
                     KubernetesJson.Serialize(status),
                     KubernetesJson.Serialize(StatusReport.Build(again, Planner.Decide(again), null))
@@ -136,7 +136,7 @@ public sealed class InvariantTests
                     pair => pair.Key,
                     pair => pair.Key == name ? report with { ClusterId = "beef" } : pair.Value
                 );
-                Assert.Null(Planner.Decide(Diagnosis.Of(view with { Reports = reports })).Step);
+                Assert.Null(Planner.Decide(Planner.Diagnose(view with { Reports = reports })).Step);
             },
             iter: 3_000
         );
@@ -171,7 +171,7 @@ public sealed class InvariantTests
                 // Members of a former epoch are not asked.
                 var step = Planner
                     .Decide(
-                        Diagnosis.Of(
+                        Planner.Diagnose(
                             view with
                             {
                                 Cluster = cluster,
@@ -201,7 +201,7 @@ public sealed class InvariantTests
 
     /// <summary>I2, I4, I6: those who stay are a serving quorum of those who stay, and the leader is never the one who
     /// goes.</summary>
-    static void Removal(Diagnosis diagnosis, Step.RemoveMember step)
+    static void Removal(Diagnosis diagnosis, RemoveMember step)
     {
         var leaving = diagnosis.Find(step.Member.ToString())!;
         Assert.NotEqual(diagnosis.Leader?.Name, leaving.Name);
@@ -224,7 +224,7 @@ public sealed class InvariantTests
     }
 
     /// <summary>I5.</summary>
-    static void Promotion(Diagnosis diagnosis, Step.Promote step) =>
+    static void Promotion(Diagnosis diagnosis, Promote step) =>
         Assert.True(
             diagnosis.Find(step.Member.ToString())!.Report!.AppliedIndex + 1000 >= diagnosis.Leader!.Report!.RaftIndex
         );

@@ -23,7 +23,7 @@ public sealed class RestorationTests
             .Operation(Operations.Add, 4)
             .Status(status => status with { Backup = new BackupStatus { RecoverableRevision = 90 } })
             .Approved(Approved());
-        var step = Assert.IsType<Step.BeginRestoration>(world.Plan().Step);
+        var step = Assert.IsType<BeginRestoration>(world.Plan().Step);
         Assert.Equal(
             ("uid-9", "cafe", 90, 4),
             (
@@ -59,10 +59,7 @@ public sealed class RestorationTests
             .Claim("data-orders-3-0")
             .Operation(Operations.Remove, 2)
             .Approved(Approved());
-        Assert.Equal(
-            ["orders-1", "orders-2"],
-            Assert.IsType<Step.BeginRestoration>(world.Plan().Step).Restoration.Retired!
-        );
+        Assert.Equal(["orders-1", "orders-2"], Assert.IsType<BeginRestoration>(world.Plan().Step).Restoration.Retired!);
     }
 
     /// <summary>Else it would be asked again and again where each pass takes long.</summary>
@@ -71,11 +68,9 @@ public sealed class RestorationTests
     [InlineData(180, false)]
     public void That_Kubernetes_would_take_one_more_volume_still_holds_after_a_slow_pass(int secondsAgo, bool begins)
     {
-        var view = new World().Formed(3).Approved(Approved()).View() with
-        {
-            VolumeAcceptedAt = World.Now.AddSeconds(-secondsAgo),
-        };
-        Assert.Equal(begins, Planner.Decide(Diagnosis.Of(view)).Step is Step.BeginRestoration);
+        var view = new World().Formed(3).Approved(Approved()).View();
+        view = view.With(view.Restore with { VolumeAcceptedAt = World.Now.AddSeconds(-secondsAgo) });
+        Assert.Equal(begins, Planner.Decide(Planner.Diagnose(view)).Step is BeginRestoration);
     }
 
     /// <summary>Kubernetes deletes the claim when its pod ends, or is forgotten on a lost node, and the backup may turn
@@ -96,8 +91,8 @@ public sealed class RestorationTests
             });
         var view = world.View();
         view.Claims[1].Metadata.DeletionTimestamp = deleted ? World.Now : null;
-        var plan = Planner.Decide(Diagnosis.Of(view));
-        Assert.Equal(!deleted, plan.Step is Step.BeginRestoration);
+        var plan = Planner.Decide(Planner.Diagnose(view));
+        Assert.Equal(!deleted, plan.Step is BeginRestoration);
         Assert.Equal(deleted, plan.Blocked.Any(one => one is { Rule: RuleId.Restore, Reason: Reason.VolumeDeleting }));
     }
 
@@ -105,7 +100,7 @@ public sealed class RestorationTests
     [InlineData(1)]
     [InlineData(3)]
     public void One_that_is_for_another_epoch_begins_nothing(int epoch) =>
-        Assert.IsNotType<Step.BeginRestoration>(new World().Formed(3).Approved(Approved(epoch)).Plan().Step);
+        Assert.IsNotType<BeginRestoration>(new World().Formed(3).Approved(Approved(epoch)).Plan().Step);
 
     /// <summary>The StoreCluster was deleted and another one made of its name, whose epoch is the first
     /// again.</summary>
@@ -113,7 +108,7 @@ public sealed class RestorationTests
     public void One_that_was_confirmed_for_a_cluster_that_is_gone_begins_nothing()
     {
         var former = Approved();
-        Assert.IsNotType<Step.BeginRestoration>(
+        Assert.IsNotType<BeginRestoration>(
             new World()
                 .Formed(3)
                 .Approved(former with { Status = former.Status! with { ClusterUid = "uid-0" } })
@@ -167,7 +162,7 @@ public sealed class RestorationTests
                 }
             )
             .Approved(Approved(3));
-        Assert.Equal(1_000_000_500, Assert.IsType<Step.BeginRestoration>(world.Plan().Step).Restoration.AboveRevision);
+        Assert.Equal(1_000_000_500, Assert.IsType<BeginRestoration>(world.Plan().Step).Restoration.AboveRevision);
     }
 
     [Fact]
@@ -228,7 +223,7 @@ public sealed class RestorationTests
     /// <summary>Somebody may want deletion again, of members that leave later, before anybody wakes it.</summary>
     [Fact]
     public void That_old_volumes_stay_is_noted_also_while_the_cluster_sleeps() =>
-        Assert.IsType<Step.KeepRetired>(
+        Assert.IsType<KeepRetired>(
             Restored(RetentionPolicySpec.Retain, formed: true).Spec(spec => spec with { Suspend = true }).Plan().Step
         );
 
@@ -304,7 +299,7 @@ public sealed class RestorationTests
             .View();
         Assert.Contains(
             "orders-4-0 cannot be scheduled",
-            ReadyCondition.Judge(Diagnosis.Of(view), Planner.Decide(Diagnosis.Of(view))).Message,
+            ReadyCondition.Judge(Planner.Diagnose(view), Planner.Decide(Planner.Diagnose(view))).Message,
             StringComparison.Ordinal
         );
     }
@@ -337,11 +332,11 @@ public sealed class RestorationTests
     {
         var world = new World().Status(status => status with { ClusterToken = "uid-9", Epoch = 2 }).Member(4, Seeding);
         var view = world.View();
-        view.StatefulSets[0].Spec.Template.Spec.InitContainers = [new V1Container { Name = RestoreContainer.Name }];
-        var halted = Planner.Decide(Diagnosis.Of(view));
+        view.StatefulSets[0].Spec.Template.Spec.InitContainers = [new V1Container { Name = ContainerNames.Restore }];
+        var halted = Planner.Decide(Planner.Diagnose(view));
         Assert.Null(halted.Step);
         Assert.Equal(Reason.StatusLost, halted.Blocked[^1].Reason);
-        var resumed = Assert.IsType<Step.ResumeRestoration>(world.Approved(Approved()).Plan().Step);
+        var resumed = Assert.IsType<ResumeRestoration>(world.Approved(Approved()).Plan().Step);
         Assert.Equal((3, "uid-9"), (resumed.Restoration.RetiredThrough, resumed.Restoration.Uid));
     }
 

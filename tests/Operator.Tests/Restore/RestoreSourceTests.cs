@@ -70,7 +70,7 @@ public sealed class RestoreSourceTests
     {
         var world = Wanting(Named).RestoreBackup(place == "there" ? Backup(status) : null);
         Assert.Null(world.Plan().Step);
-        var report = StatusReport.Build(Diagnosis.Of(world.View()), world.Plan(), error: null);
+        var report = StatusReport.Build(Planner.Diagnose(world.View()), world.Plan(), error: null);
 
         var condition = report.Conditions!.Single(condition => condition.Type == ConditionTypes.Ready);
         Assert.Equal(("False", reason), (condition.Status, condition.Reason));
@@ -117,8 +117,8 @@ public sealed class RestoreSourceTests
     public void It_is_latched_with_the_token_and_the_StoreBackup_is_needed_no_more()
     {
         var world = Wanting(Named).RestoreBackup(Backup(Taken));
-        var mint = Assert.IsType<Step.MintToken>(world.Plan().Step);
-        var status = new Step.LatchToken("token", mint).Record(new StoreClusterStatus(), World.Now);
+        var mint = Assert.IsType<MintToken>(world.Plan().Step);
+        var status = new LatchToken("token", mint).Record(new StoreClusterStatus(), World.Now);
         Assert.Equal(88, status.Restore!.Revision);
         var later = world
             .Status(_ =>
@@ -148,7 +148,7 @@ public sealed class RestoreSourceTests
 
     [Fact]
     public void A_cluster_whose_status_was_lost_and_that_has_formed_needs_its_StoreBackup_no_more() =>
-        Assert.IsType<Step.MintToken>(Seed(BootstrapKind.Sealed).Step);
+        Assert.IsType<MintToken>(Seed(BootstrapKind.Sealed).Step);
 
     /// <summary>Of a cluster with one member that does not answer, whose status and StoreBackup are gone.</summary>
     static Plan Seed(BootstrapKind ticket)
@@ -163,7 +163,11 @@ public sealed class RestoreSourceTests
             })
             .View();
         return Planner.Decide(
-            Diagnosis.Of(view with { Cluster = view.Cluster with { Status = null }, RestoreBackup = null })
+            Planner.Diagnose(
+                (view with { Cluster = view.Cluster with { Status = null } }).With(
+                    new BootstrapObservation { SourceBackup = null }
+                )
+            )
         );
     }
 

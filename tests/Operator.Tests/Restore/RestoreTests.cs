@@ -62,9 +62,9 @@ public sealed class RestoreTests
     public void What_it_begins_with_is_latched_with_the_token_and_cannot_be_changed()
     {
         var begun = new World().Spec(spec => spec with { Bootstrap = new BootstrapSpec { Restore = From() } });
-        var mint = Assert.IsType<Step.MintToken>(begun.Plan().Step);
-        var status = new Step.LatchToken("token", mint).Record(new StoreClusterStatus(), World.Now);
-        Assert.Null(SpecValidation.Check(begun.Status(_ => status).Cluster()));
+        var mint = Assert.IsType<MintToken>(begun.Plan().Step);
+        var status = new LatchToken("token", mint).Record(new StoreClusterStatus(), World.Now);
+        Assert.Null(SpecValidation.Check(Planner.Features, begun.Status(_ => status).Cluster()));
         foreach (
             var other in new[]
             {
@@ -75,7 +75,11 @@ public sealed class RestoreTests
         )
         {
             var changed = begun.Spec(spec => spec with { Bootstrap = other });
-            Assert.StartsWith("spec.bootstrap", SpecValidation.Check(changed.Cluster()), StringComparison.Ordinal);
+            Assert.StartsWith(
+                "spec.bootstrap",
+                SpecValidation.Check(Planner.Features, changed.Cluster()),
+                StringComparison.Ordinal
+            );
             Assert.Equal(RuleId.Validate, changed.Plan().Rule);
         }
     }
@@ -119,6 +123,7 @@ public sealed class RestoreTests
         Assert.StartsWith(
             "spec.bootstrap",
             SpecValidation.Check(
+                Planner.Features,
                 new World()
                     .Formed(1)
                     .Spec(spec => spec with { Bootstrap = new BootstrapSpec { Restore = From() } })
@@ -227,7 +232,7 @@ public sealed class RestoreTests
             "True",
             Of(
                 StatusReport.Build(
-                    Diagnosis.Of(Latched(new World().Formed(3)).View()),
+                    Planner.Diagnose(Latched(new World().Formed(3)).View()),
                     new Plan(null, RuleId.Steady, []),
                     error: null
                 ),
@@ -266,7 +271,7 @@ public sealed class RestoreTests
         {
             Waiting = new V1ContainerStateWaiting { Reason = "PodInitializing" },
         };
-        var diagnosis = Diagnosis.Of(view);
+        var diagnosis = Planner.Diagnose(view);
         return StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
     }
 
@@ -299,6 +304,7 @@ public sealed class RestoreTests
 
     static V1StatefulSet Set(BootstrapMode ticket, RestoreSpec? restore = null) =>
         MemberStatefulSet.Build(
+            Planner.Features,
             new World()
                 .Spec(spec => spec with { Bootstrap = new BootstrapSpec { Restore = restore ?? From() } })
                 .Cluster(),

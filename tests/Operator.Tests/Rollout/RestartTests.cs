@@ -38,7 +38,7 @@ public sealed class RestartTests
     [Fact]
     public void The_leader_hands_over_before_its_restart() =>
         Assert.Equal(
-            new Step.MoveLeader(new MemberName("orders", 1), new MemberName("orders", 2), 2),
+            new MoveLeader(new MemberName("orders", 1), new MemberName("orders", 2), 2),
             Outdated(1).Plan().Step
         );
 

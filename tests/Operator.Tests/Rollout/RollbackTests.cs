@@ -42,7 +42,7 @@ public sealed class RollbackTests
     public void An_update_that_does_not_serve_in_time_is_rolled_back()
     {
         Assert.Null(Failing(seconds: 599).Plan().Step);
-        var step = Assert.IsType<Step.RollBack>(Failing(seconds: 600).Plan().Step);
+        var step = Assert.IsType<RollBack>(Failing(seconds: 600).Plan().Step);
         Assert.Contains("orders-3 did not serve", step.Why, StringComparison.Ordinal);
     }
 
@@ -61,12 +61,12 @@ public sealed class RollbackTests
                     (member.PodReady, member.UnreadyFor) = (ready, TimeSpan.FromSeconds(seconds));
                 });
         Assert.Null(Unready(seconds: 599).Plan().Step);
-        Assert.Equal(ready, Unready(seconds: 600).Plan().Step is not Step.RollBack);
+        Assert.Equal(ready, Unready(seconds: 600).Plan().Step is not RollBack);
     }
 
     [Fact]
     public void A_member_that_crashes_again_and_again_has_failed_though_it_is_ready_in_between() =>
-        Assert.IsType<Step.RollBack>(
+        Assert.IsType<RollBack>(
             Failing(seconds: 600)
                 .Member(3, member =>
                 {
@@ -83,13 +83,13 @@ public sealed class RollbackTests
         var world = Failing(seconds: 600);
         for (var number = 1; number <= 2; number++)
             world.Member(number, member => member.PodImage = Bad);
-        Assert.IsType<Step.RollBack>(world.Plan().Step);
-        Assert.IsType<Step.RollBack>(world.NoQuorum().Plan().Step);
+        Assert.IsType<RollBack>(world.Plan().Step);
+        Assert.IsType<RollBack>(world.NoQuorum().Plan().Step);
     }
 
     [Fact]
     public void A_lost_node_is_no_failed_update() =>
-        Assert.IsNotType<Step.RollBack>(
+        Assert.IsNotType<RollBack>(
             Failing(seconds: 600)
                 .Member(3, member =>
                 {
@@ -184,13 +184,13 @@ public sealed class RollbackTests
     static World RolledBack()
     {
         var world = Failing(seconds: 600);
-        var step = (Step.RollBack)world.Plan().Step!;
+        var step = (RollBack)world.Plan().Step!;
         return world.Status(status => step.Record(status, Operator.Tests.World.Now));
     }
 
     static StoreClusterStatus Report(World world)
     {
-        var diagnosis = Diagnosis.Of(world.View());
+        var diagnosis = Planner.Diagnose(world.View());
         return StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
     }
 }

@@ -13,31 +13,34 @@ public sealed class RolloutTests
     [Fact]
     public void The_default_image_is_settled_when_a_cluster_forms()
     {
-        var diagnosis = Diagnosis.Of(Served().View());
+        var diagnosis = Planner.Diagnose(Served().View());
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
         Assert.Equal(World.Image, status.DefaultImage);
-        var forming = Diagnosis.Of(new World().Named().View());
+        var forming = Planner.Diagnose(new World().Named().View());
         Assert.Null(StatusReport.Build(forming, Planner.Decide(forming), error: null).DefaultImage);
     }
 
     [Fact]
     public void Another_default_waits_for_its_turn_and_the_cluster_is_ready_meanwhile()
     {
-        var view = Served().View() with { DefaultImage = Newer, HasTurn = false };
-        var diagnosis = Diagnosis.Of(view);
+        var view = (Served().View() with { DefaultImage = Newer }).With(new RolloutObservation { IsAdmitted = false });
+        var diagnosis = Planner.Diagnose(view);
         var plan = Planner.Decide(diagnosis);
         Assert.Null(plan.Step);
         Assert.Equal(Reason.RolloutThrottled, Assert.Single(plan.Blocked).Reason);
         var ready = StatusReport.Build(diagnosis, plan, error: null).Conditions!.Single(one => one.Type == "Ready");
         Assert.Equal("True", ready.Status);
-        Assert.Equal(new Step.TakeDefaultImage(Newer), Planner.Decide(Diagnosis.Of(view with { HasTurn = true })).Step);
+        Assert.Equal(
+            new TakeDefaultImage(Newer),
+            Planner.Decide(Planner.Diagnose(view.With(new RolloutObservation { IsAdmitted = true }))).Step
+        );
     }
 
     [Fact]
     public void Who_is_ill_takes_up_nothing_new()
     {
         var world = Served().Member(2, member => member.Starting());
-        var plan = Planner.Decide(Diagnosis.Of(world.View() with { DefaultImage = Newer }));
+        var plan = Planner.Decide(Planner.Diagnose(world.View() with { DefaultImage = Newer }));
         Assert.Equal((null, 0), (plan.Step, plan.Blocked.Count(blocked => blocked.Rule == RuleId.Roll)));
     }
 
@@ -52,8 +55,10 @@ public sealed class RolloutTests
             world.Member(number, member => member.SetImage = World.Image);
         world.Member(3, member => member.WaitsWith("ErrImagePull", "no such image"));
         Assert.Null(world.Plan().Step);
-        var corrected = world.View() with { DefaultImage = Newer, HasTurn = false };
-        Assert.Equal(new Step.TakeDefaultImage(Newer), Planner.Decide(Diagnosis.Of(corrected)).Step);
+        var corrected = (world.View() with { DefaultImage = Newer }).With(
+            new RolloutObservation { IsAdmitted = false }
+        );
+        Assert.Equal(new TakeDefaultImage(Newer), Planner.Decide(Planner.Diagnose(corrected)).Step);
     }
 
     [Fact]
@@ -64,10 +69,15 @@ public sealed class RolloutTests
             world.Member(number, member => member.PodImage = "localhost/store:as-the-former-operator-made-it");
         Assert.Equal(
             Reason.RolloutThrottled,
-            Planner.Decide(Diagnosis.Of(world.View() with { HasTurn = false })).Blocked.Single().Reason
+            Planner
+                .Decide(Planner.Diagnose(world.View().With(new RolloutObservation { IsAdmitted = false })))
+                .Blocked.Single()
+                .Reason
         );
         world.Spec(spec => spec with { Server = new ServerSpec { LogLevel = "Warn" } });
-        Assert.NotNull(Planner.Decide(Diagnosis.Of(world.View() with { HasTurn = false })).Step);
+        Assert.NotNull(
+            Planner.Decide(Planner.Diagnose(world.View().With(new RolloutObservation { IsAdmitted = false }))).Step
+        );
     }
 
     [Fact]
@@ -75,7 +85,9 @@ public sealed class RolloutTests
     {
         var world = Served();
         world.Member(1, member => member.PodImage = "localhost/store:as-the-former-operator-made-it");
-        Assert.NotNull(Planner.Decide(Diagnosis.Of(world.View() with { HasTurn = false })).Step);
+        Assert.NotNull(
+            Planner.Decide(Planner.Diagnose(world.View().With(new RolloutObservation { IsAdmitted = false }))).Step
+        );
     }
 
     [Fact]

@@ -29,7 +29,7 @@ public sealed class StagedTemplateTests
     public void The_leader_hands_over_before_it_is_given_its_template()
     {
         var world = Serving(Old, null, null);
-        Assert.IsType<Step.MoveLeader>(world.Plan().Step);
+        Assert.IsType<MoveLeader>(world.Plan().Step);
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.Leader = 2);
         Assert.Equal("orders-1", Given(world));
@@ -42,7 +42,7 @@ public sealed class StagedTemplateTests
         var world = Serving(Old, Old, Old).Member(3, member => (member.SetImage, member.PodImage) = (null, Old));
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.Leader = 3);
-        Assert.Equal(new MemberName("orders", 3), Assert.IsType<Step.MoveLeader>(world.Plan().Step).From);
+        Assert.Equal(new MemberName("orders", 3), Assert.IsType<MoveLeader>(world.Plan().Step).From);
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.Leader = 1);
         Assert.Equal(
@@ -308,12 +308,12 @@ public sealed class StagedTemplateTests
     [Fact]
     public void Pods_are_judged_by_what_is_wanted_and_not_by_their_template()
     {
-        var diagnosis = Diagnosis.Of(Serving(Old, Old, null).View());
+        var diagnosis = Planner.Diagnose(Serving(Old, Old, null).View());
         Assert.Equal([true, true, false], diagnosis.Members.Select(member => member.Outdated));
         Assert.NotNull(UpdatePendingCondition.Judge(diagnosis, Planner.Decide(diagnosis)));
         Assert.False(
-            RestartRules.Overdue(
-                Diagnosis.Of(
+            PodHealth.IsOverdue(
+                Planner.Diagnose(
                     Serving(Old, Old, null)
                         .Member(1, member =>
                         {
@@ -330,7 +330,7 @@ public sealed class StagedTemplateTests
     [Fact]
     public void While_the_spec_is_invalid_nobody_is_of_another_template()
     {
-        var diagnosis = Diagnosis.Of(Serving(Old, Old, Old).Spec(InvalidSpecs.Of).View());
+        var diagnosis = Planner.Diagnose(Serving(Old, Old, Old).Spec(InvalidSpecs.Of).View());
         Assert.All(diagnosis.Members, member => Assert.False(member.Outdated));
     }
 
@@ -350,7 +350,7 @@ public sealed class StagedTemplateTests
     /// <summary>The same, where status knows that all served from <see cref="Old"/>.</summary>
     static World Served(params string?[] images)
     {
-        var before = Diagnosis.Of(new World().Formed(images.Length).DefaultImage(Old).View());
+        var before = Planner.Diagnose(new World().Formed(images.Length).DefaultImage(Old).View());
         var told = StatusReport.Build(before, Planner.Decide(before), error: null);
         return Serving(images)
             .Revision(new World().Formed(images.Length))
@@ -377,7 +377,7 @@ public sealed class StagedTemplateTests
             .IsType<V1StatefulSet>(
                 Assert
                     .IsType<Step.Apply>(
-                        Planner.Decide(Diagnosis.Of(change is null ? world.View() : change(world.View()))).Step
+                        Planner.Decide(Planner.Diagnose(change is null ? world.View() : change(world.View()))).Step
                     )
                     .Object
             )

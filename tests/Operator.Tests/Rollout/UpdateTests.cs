@@ -26,7 +26,7 @@ public sealed class UpdateTests
             {
                 Update = spec.Update with { Order = UpdateSpec.ByNumber },
             };
-        Assert.IsType<Step.MoveLeader>(Outdated(1, 2, 3).Spec(ByNumber).Plan().Step);
+        Assert.IsType<MoveLeader>(Outdated(1, 2, 3).Spec(ByNumber).Plan().Step);
         var world = Outdated(1, 2, 3).Spec(ByNumber);
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.Leader = 3);

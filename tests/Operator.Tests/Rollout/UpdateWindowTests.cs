@@ -25,7 +25,7 @@ public sealed class UpdateWindowTests
         var blocked = Assert.Single(plan.Blocked);
         Assert.Equal(Reason.OutsideUpdateWindow, blocked.Reason);
         Assert.Contains(next, blocked.Message, StringComparison.Ordinal);
-        var diagnosis = Diagnosis.Of(world.View());
+        var diagnosis = Planner.Diagnose(world.View());
         var status = StatusReport.Build(diagnosis, plan, error: null);
         Assert.Equal("True", status.Conditions!.Single(one => one.Type == "Ready").Status);
         Assert.Equal("OutsideUpdateWindow", status.Conditions!.Single(one => one.Type == "UpdatePending").Reason);
@@ -45,7 +45,7 @@ public sealed class UpdateWindowTests
     public void One_that_never_opens_is_refused(string schedule, string zone, string field) =>
         Assert.StartsWith(
             field,
-            SpecValidation.Check(Outdated(schedule, zone, 60).Cluster()),
+            SpecValidation.Check(Planner.Features, Outdated(schedule, zone, 60).Cluster()),
             StringComparison.Ordinal
         );
 

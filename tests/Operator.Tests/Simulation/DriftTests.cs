@@ -174,12 +174,10 @@ public sealed class DriftTests : IDisposable
     public void A_refusal_by_a_quota_for_one_member_is_not_tried_again_for_the_others()
     {
         var view = new World().Formed(3).View();
-        var members = Diagnosis.Of(view).Members;
+        var members = Planner.Diagnose(view).Members;
         var refusal = new Decision.Decline(Reason.QuotaExceeded, "no room");
-        var trial = view.Trial! with { Refusal = refusal, Replaces = members[0].Pod!.Metadata.Uid };
-        Assert.All(members, member =>
-            Assert.Same(refusal, PodDryRun.Of(view with { Trial = trial }, member, member.Set!))
-        );
+        var trial = view.Observed<PodDryRun>()! with { Refusal = refusal, Replaces = members[0].Pod!.Metadata.Uid };
+        Assert.All(members, member => Assert.Same(refusal, PodDryRun.Of(view.With(trial), member, member.Set!)));
     }
 
     [Fact]

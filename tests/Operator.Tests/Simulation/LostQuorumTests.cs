@@ -182,7 +182,7 @@ public sealed class LostQuorumTests
                     VolumeIdentity.Repaired
                 )
             );
-        Assert.NotNull(QuorumLoss.Describe(Diagnosis.Of(world.View())));
+        Assert.NotNull(QuorumLoss.Describe(Planner.Diagnose(world.View())));
     }
 
     /// <summary>Kubernetes deletes the volume when the repair ends its pod, or forgets that of a lost node.</summary>
@@ -207,8 +207,8 @@ public sealed class LostQuorumTests
         var view = world.View();
         if (deleted > 0)
             view.Claims[deleted - 1].Metadata.DeletionTimestamp = World.Now;
-        var plan = Planner.Decide(Diagnosis.Of(view));
-        Assert.Equal(said is null, plan.Step is Step.BeginRepair);
+        var plan = Planner.Decide(Planner.Diagnose(view));
+        Assert.Equal(said is null, plan.Step is BeginRepair);
         var declined = plan.Blocked.FirstOrDefault(blocked => blocked.Rule == RuleId.Repair);
         Assert.Contains(said ?? "", declined?.Message ?? "", StringComparison.Ordinal);
     }
@@ -225,7 +225,7 @@ public sealed class LostQuorumTests
             .Member(2, member => member.LosesItsNode(seconds: 600))
             .Member(3, member => member.LosesItsNode(seconds: 600))
             .Plan();
-        Assert.IsNotType<Step.BeginRepair>(plan.Step);
+        Assert.IsNotType<BeginRepair>(plan.Step);
         var declined = Assert.Single(plan.Blocked, blocked => blocked.Rule == RuleId.Repair);
         Assert.Contains("orders-1 has to answer first", declined.Message, StringComparison.Ordinal);
     }
@@ -264,7 +264,7 @@ public sealed class LostQuorumTests
         var view = world.View();
         var store = view.Pods[0].Spec.Containers.Single(container => container.Name == "store");
         store.Args = [.. store.Args, BootstrapMode.ForceFlag];
-        Assert.Equal(areGivenUp, Planner.Decide(Diagnosis.Of(view)).Step is Step.MarkClaim);
+        Assert.Equal(areGivenUp, Planner.Decide(Planner.Diagnose(view)).Step is Step.MarkClaim);
     }
 
     /// <summary>One of two voters only restarts. Whoever went on with the other alone would give it up.</summary>
@@ -282,7 +282,7 @@ public sealed class LostQuorumTests
             .Operation(operation, 3);
         if (operation == Operations.Remove)
             world.Member(3, member => member.LosesItsNode(seconds: 600));
-        Assert.Null(QuorumLoss.Describe(Diagnosis.Of(world.View())));
+        Assert.Null(QuorumLoss.Describe(Planner.Diagnose(world.View())));
     }
 
     /// <summary>Status has forgotten its mark, or somebody has taken it away to look into the volume.</summary>

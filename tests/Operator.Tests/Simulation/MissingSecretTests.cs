@@ -173,8 +173,8 @@ public sealed class MissingSecretTests
             TestContext.Current.CancellationToken
         );
         Assert.Single(server.Seen);
-        Assert.Empty(view.BackupSecrets);
-        Assert.Null(view.PullSecret);
+        Assert.Empty(view.Backup.SecretErrors);
+        Assert.Null(view.Backup.PullSecretError);
     }
 
     static StoreClusterSpec WithSecrets() =>

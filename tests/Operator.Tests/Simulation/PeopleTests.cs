@@ -489,6 +489,7 @@ public sealed class PeopleTests
         };
         var template = MemberStatefulSet
             .Build(
+                Planner.Features,
                 new World().Spec(_ => spec).Cluster(),
                 new MemberName(Orders, 1),
                 BootstrapMode.Form(new MemberName(Orders, 1), World.Namespace),
@@ -529,6 +530,7 @@ public sealed class PeopleTests
     public void The_volume_is_smaller_than_the_stores_own_quota(string size, string? flag)
     {
         var set = MemberStatefulSet.Build(
+            Planner.Features,
             new World().Spec(_ => Sized(size)).Cluster(),
             new MemberName(Orders, 1),
             BootstrapMode.Form(new MemberName(Orders, 1), World.Namespace),

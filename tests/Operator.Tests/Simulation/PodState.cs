@@ -90,11 +90,11 @@ sealed record PodState(string Image)
     JsonObject? InitContainer()
     {
         if (CopyIp is not null)
-            return Initial(MigrationContainer.Name, ready: false, 0, Running());
+            return Initial(ContainerNames.Migrate, ready: false, 0, Running());
         return RestoreWords is null
             ? null
             : Initial(
-                RestoreContainer.Name,
+                ContainerNames.Restore,
                 RestoreWords.Length == 0,
                 Restarts,
                 Ended(RestoreWords.Length == 0 ? 0 : 1, RestoreWords)

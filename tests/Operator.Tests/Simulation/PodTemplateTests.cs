@@ -38,7 +38,7 @@ public sealed class PodTemplateTests
     public void A_variable_may_be_a_field_of_the_pod_and_then_a_text()
     {
         static StoreClusterSpec Variable(V1EnvVar variable) =>
-            With(new V1PodSpec { Containers = [new V1Container { Name = MemberStatefulSet.Store, Env = [variable] }] });
+            With(new V1PodSpec { Containers = [new V1Container { Name = ContainerNames.Store, Env = [variable] }] });
         Change(
             Variable(
                 new V1EnvVar

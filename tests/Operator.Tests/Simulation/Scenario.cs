@@ -244,9 +244,9 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 [
                     .. TlsSides.All.Select(side =>
                         (string)
-                            simulation.Table.Get("secrets", Simulation.Key(CertificateNames.Authority(Cluster, side)))![
-                                "data"
-                            ]!["ca.crt"]!
+                            simulation.Table.Get("secrets", Simulation.Key(SecretNames.CA(Cluster, side)))!["data"]![
+                                "ca.crt"
+                            ]!
                     ),
                 ];
             var before = Authorities();

@@ -374,7 +374,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
                 return;
             known["auth-setup-password"] = password;
         }
-        var agent = containers.FirstOrDefault(container => (string)container!["name"]! == AgentContainer.Name);
+        var agent = containers.FirstOrDefault(container => (string)container!["name"]! == ContainerNames.Agent);
         (sandbox.Process, sandbox.LastExit) = store.Start(
             AddressOf(++addresses),
             (string)claim["metadata"]!["uid"]!,
@@ -406,7 +406,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         flags = null;
         if (
             (pod["spec"]!["initContainers"] as JsonArray)?.FirstOrDefault(container =>
-                (string)container!["name"]! == RestoreContainer.Name
+                (string)container!["name"]! == ContainerNames.Restore
             )
             is not { } restore
         )
@@ -428,7 +428,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     {
         if (
             (pod["spec"]!["initContainers"] as JsonArray)?.FirstOrDefault(container =>
-                (string)container!["name"]! == MigrationContainer.Name
+                (string)container!["name"]! == ContainerNames.Migrate
             )
                 is not { } copy
             || store.DiskOf(claim).Group is not null

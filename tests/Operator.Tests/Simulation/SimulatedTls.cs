@@ -114,7 +114,7 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
     /// <summary>A client that starts now with the cluster's Secret.</summary>
     public SimulatedClient ClientOf(string cluster)
     {
-        var data = Find("secrets", Core.CertificateNames.Applications(cluster))!["data"]!;
+        var data = Find("secrets", Core.SecretNames.Applications(cluster))!["data"]!;
         string Entry(string name) => Encoding.UTF8.GetString(Convert.FromBase64String((string)data[name]!));
         return new SimulatedClient(Entry("ca.crt"), Entry("tls.crt"));
     }

@@ -38,7 +38,7 @@ public sealed class ConditionTests
             pair => pair.Key,
             pair => pair.Value with { Alarms = [new(Reason.Corrupt, 0)] }
         );
-        var diagnosis = Diagnosis.Of(view with { Reports = corrupt });
+        var diagnosis = Planner.Diagnose(view with { Reports = corrupt });
         Assert.Equal(Reason.Corrupt, ReadyCondition.Judge(diagnosis, Planner.Decide(diagnosis)).Reason);
     }
 
@@ -54,7 +54,7 @@ public sealed class ConditionTests
             pair => pair.Key,
             pair => pair.Value with { Alarms = [new(Reason.Corrupt, member)] }
         );
-        var message = StorageCondition.Judge(Diagnosis.Of(view with { Reports = told })).Message;
+        var message = StorageCondition.Judge(Planner.Diagnose(view with { Reports = told })).Message;
         Assert.Contains(words, message, StringComparison.Ordinal);
         Assert.DoesNotContain("orders-1", message, StringComparison.Ordinal);
     }
@@ -74,7 +74,7 @@ public sealed class ConditionTests
         Assert.Equal(
             isTold,
             StorageCondition
-                .Judge(Diagnosis.Of(view))
+                .Judge(Planner.Diagnose(view))
                 .Message.Contains("set spec.replicas to 3", StringComparison.Ordinal)
         );
     }
@@ -140,7 +140,7 @@ public sealed class ConditionTests
         string[] nodes = ["node-1", "node-2", "node-1"];
         for (var at = 0; at < 3; at++)
             view.Pods[at].Spec.NodeName = nodes[at];
-        var diagnosis = Diagnosis.Of(view);
+        var diagnosis = Planner.Diagnose(view);
         var ready = ReadyCondition.Judge(diagnosis, Planner.Decide(diagnosis));
         Assert.Equal(
             ("True", "3 of 3 members are ready; orders-1, orders-3 share node node-1"),
@@ -177,7 +177,7 @@ public sealed class ConditionTests
 
     static StoreClusterStatus Report(World world)
     {
-        var diagnosis = Diagnosis.Of(world.View());
+        var diagnosis = Planner.Diagnose(world.View());
         return StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
     }
 

@@ -191,7 +191,7 @@ public sealed class StatusTests
     {
         var view = new World().Formed(3).View();
         var raised = view.Reports.ToDictionary(pair => pair.Key, pair => pair.Value with { Alarms = [new(kind, 1)] });
-        var diagnosis = Diagnosis.Of(view with { Reports = raised });
+        var diagnosis = Planner.Diagnose(view with { Reports = raised });
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
         var storage = Of(status, "StorageHealthy");
         Assert.Equal(("False", reason), (storage.Status, storage.Reason));
@@ -217,7 +217,7 @@ public sealed class StatusTests
                     LastLogIndex = logs[pair.Key.Number - 1].Index,
                 }
         );
-        var diagnosis = Diagnosis.Of(view with { Membership = null, Reports = reports });
+        var diagnosis = Planner.Diagnose(view with { Membership = null, Reports = reports });
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
         Assert.Equal(["orders-3", "orders-2", "orders-1"], status.Survivors!.Select(survivor => survivor.Name));
     }
@@ -273,7 +273,7 @@ public sealed class StatusTests
     static StoreClusterStatus WithReports(ClusterView view, Func<MemberReport, MemberReport> change)
     {
         var reports = view.Reports.ToDictionary(pair => pair.Key, pair => change(pair.Value));
-        var diagnosis = Diagnosis.Of(view with { Reports = reports });
+        var diagnosis = Planner.Diagnose(view with { Reports = reports });
         return StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
     }
 
@@ -399,7 +399,7 @@ public sealed class StatusTests
             "ObjectRejected",
             StatusReport
                 .Build(
-                    Diagnosis.Of(new World().Formed(3).View()),
+                    Planner.Diagnose(new World().Formed(3).View()),
                     new Plan(null, RuleId.Steady, []),
                     "Services: 403 Forbidden"
                 )
@@ -413,7 +413,7 @@ public sealed class StatusTests
         var first = Report(new World().Formed(3));
         var view = new World().Formed(3).View() with { ObservedAt = World.Now.AddMinutes(5) };
         view = view with { Cluster = view.Cluster with { Status = first } };
-        var second = StatusReport.Build(Diagnosis.Of(view), Planner.Decide(Diagnosis.Of(view)), null);
+        var second = StatusReport.Build(Planner.Diagnose(view), Planner.Decide(Planner.Diagnose(view)), null);
         Assert.Equal(KubernetesJson.Serialize(first), KubernetesJson.Serialize(second));
     }
 
@@ -440,7 +440,7 @@ public sealed class StatusTests
 
     static StoreClusterStatus Report(World world)
     {
-        var diagnosis = Diagnosis.Of(world.View());
+        var diagnosis = Planner.Diagnose(world.View());
         return StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
     }
 

@@ -195,7 +195,7 @@ public sealed class WarningEventTests
 
     static V1Condition Condition(World world, string type)
     {
-        var diagnosis = Diagnosis.Of(world.View());
+        var diagnosis = Planner.Diagnose(world.View());
         return StatusReport
             .Build(diagnosis, Planner.Decide(diagnosis), error: null)
             .Conditions!.Single(condition => condition.Type == type);

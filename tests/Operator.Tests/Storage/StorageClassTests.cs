@@ -114,7 +114,7 @@ public sealed class StorageClassTests
             })
             .View();
         view.Claims[0].Metadata.CreationTimestamp = view.StatefulSets[0].Metadata.CreationTimestamp?.AddMinutes(-older);
-        Assert.Equal(replaced, Planner.Decide(Diagnosis.Of(view)).Step is Step.DeleteStatefulSet);
+        Assert.Equal(replaced, Planner.Decide(Planner.Diagnose(view)).Step is Step.DeleteStatefulSet);
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class StorageClassTests
                 (member.HasSet, member.HasPod) = (false, false);
                 (member.ClaimSize, member.ClaimClass, member.ClaimPhase) = ("8Gi", "fast", "Pending");
             });
-        var diagnosis = Diagnosis.Of(world.View());
+        var diagnosis = Planner.Diagnose(world.View());
         var delete = Assert.IsType<Step.DeleteClaim>(Planner.Decide(diagnosis).Step);
         Assert.Equal(diagnosis.View.Claims[0].Metadata.ResourceVersion, delete.UnboundVersion);
         Assert.Null(DataSafety.Objection(diagnosis, delete));
@@ -154,7 +154,7 @@ public sealed class StorageClassTests
                 (member.ClaimAge, member.SetAge) = (TimeSpan.FromHours(2), TimeSpan.FromHours(1));
             })
             .View();
-        Assert.Equal((decimal)gibibytes * (1 << 30), VolumeRules.SizeOfNext(view).ToResourceQuantity().ToDecimal());
+        Assert.Equal((decimal)gibibytes * (1 << 30), VolumeSizes.SizeOfNext(view).ToResourceQuantity().ToDecimal());
     }
 
     static StoreClusterSpec WithStorage(string name, string size) =>

@@ -52,7 +52,7 @@ public sealed class VolumeAttributesTests
             .View();
         (view.Claims[0].Spec ??= new()).VolumeAttributesClassName = "fast";
         (view.Claims[0].Status ??= new()).ModifyVolumeStatus = new() { Status = state };
-        Assert.Equal(reason, Assert.Single(Planner.Decide(Diagnosis.Of(view)).Blocked).Reason);
+        Assert.Equal(reason, Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked).Reason);
     }
 
     [Fact]

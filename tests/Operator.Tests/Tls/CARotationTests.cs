@@ -25,7 +25,7 @@ public sealed class CARotationTests
             .Put(Side, new CertificateAuthority(TlsWorld.Mint(World.Now.AddDays(-days)), null, null))
             .IssueAll(Side, World.Now);
         world.Base.Spec(spec => spec with { Tls = spec.Tls with { RotateCABefore = wanted } });
-        var rotate = world.Plan().Step as Step.Rotate;
+        var rotate = world.Plan().Step as Rotate;
         Assert.Equal(reason, rotate?.Rotation.Reason);
         if (reason is null)
             return;
@@ -50,10 +50,10 @@ public sealed class CARotationTests
         var world = new TlsWorld(3);
         var authority = world.Authority(Side);
         world.Rotation(Side, RotationStatus.Announcing, authority.Current.Key);
-        var mint = Assert.IsType<Step.CreateCA>(world.Plan().Step);
+        var mint = Assert.IsType<CreateCA>(world.Plan().Step);
         Assert.Equal((Side, "7"), (mint.Side, mint.Version));
         var next = Announced();
-        Assert.IsNotType<Step.CreateCA>(next.Plan().Step);
+        Assert.IsNotType<CreateCA>(next.Plan().Step);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class CARotationTests
         Assert.Equal(Reason.CANotTrustedYet, blocked.Reason);
         Assert.StartsWith("orders-3 ", blocked.Message, StringComparison.Ordinal);
         Accept(world, 3);
-        Assert.Equal(RotationStatus.Reissuing, Assert.IsType<Step.Rotate>(world.Plan().Step).Rotation.Phase);
+        Assert.Equal(RotationStatus.Reissuing, Assert.IsType<Rotate>(world.Plan().Step).Rotation.Phase);
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class CARotationTests
         var world = Announced();
         world.Base.Member(3, member => member.HasPod = member.Answers = false);
         Accept(world, 1, 2);
-        Assert.IsType<Step.Rotate>(world.Plan().Step);
+        Assert.IsType<Rotate>(world.Plan().Step);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class CARotationTests
         Assert.Null(world.Plan().Step);
         world.Put(Side, lost).IssueAll(Side, World.Now.AddMinutes(-2));
         Lose();
-        var issue = Assert.IsType<Step.IssueCertificate>(world.Plan().Step);
+        var issue = Assert.IsType<IssueCertificate>(world.Plan().Step);
         Assert.Equal(("orders-2-peer-tls", "it is missing"), (issue.Wanted.Secret, issue.Why));
         world.Replace(Controller.CertificateSecretBuilder.Leaf(world.View(), issue));
         Assert.Equal(lost.Next!.Key, world.Leaf("orders-2-peer-tls").SignedBy);
@@ -124,7 +124,7 @@ public sealed class CARotationTests
     public void Then_every_certificate_is_signed_anew_and_seen()
     {
         var world = Promoted();
-        var issue = Assert.IsType<Step.IssueCertificate>(world.Plan().Step);
+        var issue = Assert.IsType<IssueCertificate>(world.Plan().Step);
         Assert.Equal(("orders-1-peer-tls", "its CA is being rotated"), (issue.Wanted.Secret, issue.Why));
         world.IssueAll(Side, World.Now);
         Assert.Equal(Reason.CertificateNotLoaded, Assert.Single(world.Plan().Blocked).Reason);
@@ -134,7 +134,7 @@ public sealed class CARotationTests
                 Side,
                 new Handshake(world.Leaf($"orders-{member}-peer-tls").Serial, AcceptsNext: false)
             );
-        Assert.Equal(RotationStatus.Retiring, Assert.IsType<Step.Rotate>(world.Plan().Step).Rotation.Phase);
+        Assert.Equal(RotationStatus.Retiring, Assert.IsType<Rotate>(world.Plan().Step).Rotation.Phase);
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class CARotationTests
             world.Replace(told);
         }
 
-        Assert.IsType<Step.FinishRotation>(world.Plan().Step);
+        Assert.IsType<FinishRotation>(world.Plan().Step);
     }
 
     [Theory]
@@ -163,7 +163,7 @@ public sealed class CARotationTests
     {
         var world = announced ? Announced() : Promoted();
         world.Base.Status(status => status with { Tls = null });
-        Assert.Equal(phase, Assert.IsType<Step.Rotate>(world.Plan().Step).Rotation.Phase);
+        Assert.Equal(phase, Assert.IsType<Rotate>(world.Plan().Step).Rotation.Phase);
     }
 
     [Fact]
@@ -182,12 +182,12 @@ public sealed class CARotationTests
         // Nobody answered: that tells nothing of what the pod has.
         Assert.Null(world.Plan().Step);
         world.Shakes(2, Side, new Handshake("1", AcceptsNext: false));
-        var refresh = Assert.IsType<Step.RefreshPod>(world.Plan().Step);
+        var refresh = Assert.IsType<RefreshPod>(world.Plan().Step);
         Assert.Equal("orders-2-0", refresh.Pod);
         var view = world.View();
         view.Pods.Single(pod => pod.Metadata.Name == refresh.Pod).Metadata.Annotations[Annotations.Certificates] =
             refresh.Contents;
-        Assert.Null(Planner.Decide(Diagnosis.Of(view)).Step);
+        Assert.Null(Planner.Decide(Planner.Diagnose(view)).Step);
     }
 
     [Fact]
@@ -197,7 +197,7 @@ public sealed class CARotationTests
         world.Shakes(1, Side, new Handshake(world.Leaf("orders-1-peer-tls").Serial, AcceptsNext: false));
         Assert.Null(world.Plan().Step);
         world.Shakes(1, Side, new Handshake("1", AcceptsNext: false));
-        Assert.Equal("orders-1-0", Assert.IsType<Step.RefreshPod>(world.Plan().Step).Pod);
+        Assert.Equal("orders-1-0", Assert.IsType<RefreshPod>(world.Plan().Step).Pod);
     }
 
     static TlsWorld Announced()

@@ -20,14 +20,14 @@ public sealed class CertificateRulesTests
     public void What_a_clock_that_was_ahead_has_signed_is_signed_again()
     {
         var world = new TlsWorld(1);
-        var wanted = DesiredCertificate.Of(Diagnosis.Of(world.View()), TlsSide.Peer).First();
+        var wanted = DesiredCertificate.Of(Planner.Diagnose(world.View()), TlsSide.Peer).First();
         var plan = world.Issue(wanted, World.Now.AddDays(2)).Plan();
-        Assert.Equal(wanted.Secret, Assert.IsType<Step.IssueCertificate>(plan.Step).Wanted.Secret);
+        Assert.Equal(wanted.Secret, Assert.IsType<IssueCertificate>(plan.Step).Wanted.Secret);
         world = new TlsWorld(1).Put(
             TlsSide.Peer,
             new CertificateAuthority(TlsWorld.Mint(World.Now.AddDays(2)), Next: null, Previous: null)
         );
-        Assert.Equal(RotationStatus.Announcing, Assert.IsType<Step.Rotate>(world.Plan().Step).Rotation.Phase);
+        Assert.Equal(RotationStatus.Announcing, Assert.IsType<Rotate>(world.Plan().Step).Rotation.Phase);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class CertificateRulesTests
         var view = new TlsWorld(1).View();
         var shared = new CertManagerIssuer { Name = "corporate", Kind = "ClusterIssuer" };
         var peer = new PeerTlsSpec { Issuer = new IssuerSpec { CertManager = new() { IssuerRef = shared } } };
-        var diagnosis = Diagnosis.Of(
+        var diagnosis = Planner.Diagnose(
             view with
             {
                 Platform = new PlatformPolicy { PeerIssuers = [] },
@@ -59,7 +59,7 @@ public sealed class CertificateRulesTests
     public void The_authorities_come_first_then_the_operator_then_applications_then_the_seed()
     {
         var world = new World().NoCertificates().Named();
-        Assert.Equal(new Step.CreateCA(TlsSide.Client, Beside: null, Version: null), world.Plan().Step);
+        Assert.Equal(new CreateCA(TlsSide.Client, Beside: null, Version: null), world.Plan().Step);
         world.Operation(Operations.Form, 1);
         world.Secret(
             new CertificateAuthority(TlsWorld.Mint(World.Now), null, null).Secret(
@@ -70,12 +70,12 @@ public sealed class CertificateRulesTests
         );
         foreach (var name in new[] { "orders-operator-tls", "orders-client-tls", "orders-1-server-tls" })
         {
-            var issue = Assert.IsType<Step.IssueCertificate>(world.Plan().Step);
+            var issue = Assert.IsType<IssueCertificate>(world.Plan().Step);
             Assert.Equal(name, issue.Wanted.Secret);
             world.Secret(Controller.CertificateSecretBuilder.Leaf(world.View(), issue));
         }
 
-        Assert.Equal(new Step.CreateCA(TlsSide.Peer, Beside: null, Version: null), world.Plan().Step);
+        Assert.Equal(new CreateCA(TlsSide.Peer, Beside: null, Version: null), world.Plan().Step);
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class CertificateRulesTests
     [InlineData("orders-3-peer-tls")]
     public void What_is_missing_is_signed_anew(string secret)
     {
-        var issue = Assert.IsType<Step.IssueCertificate>(new TlsWorld(3).Without(secret).Plan().Step);
+        var issue = Assert.IsType<IssueCertificate>(new TlsWorld(3).Without(secret).Plan().Step);
         Assert.Equal((secret, "it is missing"), (issue.Wanted.Secret, issue.Why));
     }
 
@@ -126,7 +126,7 @@ public sealed class CertificateRulesTests
     {
         var world = new TlsWorld(3);
         world.Secret("orders-2-server-tls").Data["tls.key"] = world.Secret("orders-1-server-tls").Data["tls.key"];
-        Assert.Equal("orders-2-server-tls", Assert.IsType<Step.IssueCertificate>(world.Plan().Step).Wanted.Secret);
+        Assert.Equal("orders-2-server-tls", Assert.IsType<IssueCertificate>(world.Plan().Step).Wanted.Secret);
     }
 
     [Theory]
@@ -135,8 +135,11 @@ public sealed class CertificateRulesTests
     public void A_certificate_is_renewed_after_two_thirds_of_its_life(int days, bool renewed)
     {
         var world = new TlsWorld(3);
-        world.Issue(DesiredCertificate.Of(Diagnosis.Of(world.View()), TlsSide.Peer).Last(), World.Now.AddDays(-days));
-        var issue = world.Plan().Step as Step.IssueCertificate;
+        world.Issue(
+            DesiredCertificate.Of(Planner.Diagnose(world.View()), TlsSide.Peer).Last(),
+            World.Now.AddDays(-days)
+        );
+        var issue = world.Plan().Step as IssueCertificate;
         Assert.Equal(renewed ? "two thirds of its lifetime have passed" : null, issue?.Why);
     }
 
@@ -145,7 +148,7 @@ public sealed class CertificateRulesTests
     {
         var world = new TlsWorld(3);
         world.Base.Spec(spec => spec with { Tls = spec.Tls with { ExtraSans = ["store.example"] } });
-        var issue = Assert.IsType<Step.IssueCertificate>(world.Plan().Step);
+        var issue = Assert.IsType<IssueCertificate>(world.Plan().Step);
         Assert.Equal(("orders-1-server-tls", "its names have changed"), (issue.Wanted.Secret, issue.Why));
     }
 
@@ -171,7 +174,7 @@ public sealed class CertificateRulesTests
         var found = Assert.IsType<V1Secret>(Assert.IsType<Step.Apply>(world.Plan().Step).Object);
         Assert.Equal(lost.Pem.Trim(), OwnedSecret.Text(found, "ca.crt")!.Trim());
         Assert.False(found.Data.ContainsKey("ca.key"));
-        var rotate = Assert.IsType<Step.Rotate>(world.Replace(found).Plan().Step);
+        var rotate = Assert.IsType<Rotate>(world.Replace(found).Plan().Step);
         Assert.Equal(
             (TlsSide.Peer, "its key is lost", lost.Key),
             (rotate.Side, rotate.Rotation.Reason, rotate.Rotation.Replaces)
@@ -184,7 +187,7 @@ public sealed class CertificateRulesTests
         var world = new TlsWorld(3);
         var left = CertificateSecret.OfLeaf(world.Base.Cluster(), "orders-9-peer-tls", "x", "x", "x", World.Now);
         left.Metadata.Uid = "left";
-        Assert.Equal(new Step.DeleteSecret("orders-9-peer-tls", "left"), world.Replace(left).Plan().Step);
+        Assert.Equal(new DeleteSecret("orders-9-peer-tls", "left"), world.Replace(left).Plan().Step);
     }
 
     [Fact]
@@ -198,7 +201,7 @@ public sealed class CertificateRulesTests
         Assert.NotEqual(RuleId.LeftoverCertificates, world.Plan().Rule);
         world.Base.Spec(spec => spec with { Replicas = 3 });
         Assert.Equal(RuleId.LeftoverCertificates, world.Plan().Rule);
-        Assert.False(Planner.IsNeeded(RuleId.LeftoverCertificates, world.View()));
+        Assert.False(world.View().Rules.Single(rule => rule.Name == RuleId.LeftoverCertificates).Blocks(world.View()));
         // It has a finalizer.
         left.Metadata.DeletionTimestamp = World.Now;
         Assert.Null(world.Plan().Step);
@@ -220,9 +223,18 @@ public sealed class CertificateRulesTests
         };
         Plan Decide() =>
             Planner.Decide(
-                Diagnosis.Of(world.View() with { Given = new Dictionary<string, V1Secret> { [Name] = left } })
+                Planner.Diagnose(
+                    world
+                        .View()
+                        .With(
+                            world.View().Tls with
+                            {
+                                ExternalSecrets = new Dictionary<string, V1Secret> { [Name] = left },
+                            }
+                        )
+                )
             );
-        Assert.Equal(new Step.DeleteSecret(Name, "left"), Decide().Step);
+        Assert.Equal(new DeleteSecret(Name, "left"), Decide().Step);
         left.Metadata.DeletionTimestamp = World.Now;
         var plan = Decide();
         Assert.Null(plan.Step);
@@ -234,7 +246,7 @@ public sealed class CertificateRulesTests
     {
         var world = new TlsWorld(3);
         world.Base.SecretsRefused("403 Forbidden: no");
-        var plan = Planner.Decide(Diagnosis.Of(world.Base.View()));
+        var plan = Planner.Decide(Planner.Diagnose(world.Base.View()));
         Assert.Null(plan.Step);
         var blocked = Assert.Single(plan.Blocked);
         Assert.Equal((RuleId.Certificates, Reason.SecretsUnreadable), (blocked.Rule, blocked.Reason));
@@ -249,7 +261,9 @@ public sealed class CertificateRulesTests
         world.Shakes(3, TlsSide.Client, new Handshake("5eed", AcceptsNext: false));
         var status = world.Report();
         world.Base.Status(_ => status);
-        var later = world.View() with { Handshakes = new Dictionary<(MemberName, TlsSide), Handshake>() };
+        var later = world
+            .View()
+            .With(world.View().Tls with { Handshakes = new Dictionary<(MemberName, TlsSide), Handshake>() });
         Assert.Equal(
             [true, false, false],
             Enumerable
@@ -264,7 +278,10 @@ public sealed class CertificateRulesTests
     public void An_expired_certificate_is_said_to_be_one()
     {
         var world = new TlsWorld(3);
-        world.Issue(DesiredCertificate.Of(Diagnosis.Of(world.View()), TlsSide.Client).Last(), World.Now.AddDays(-31));
+        world.Issue(
+            DesiredCertificate.Of(Planner.Diagnose(world.View()), TlsSide.Client).Last(),
+            World.Now.AddDays(-31)
+        );
         var condition = world
             .Report()
             .Conditions!.Single(condition => condition.Type == ConditionTypes.CertificatesReady);
@@ -275,7 +292,7 @@ public sealed class CertificateRulesTests
     public void Status_names_the_certificate_that_is_renewed_next()
     {
         var world = new TlsWorld(3);
-        world.Issue(DesiredCertificate.Of(Diagnosis.Of(world.View()), TlsSide.Peer).Last(), World.Now.AddDays(-5));
+        world.Issue(DesiredCertificate.Of(Planner.Diagnose(world.View()), TlsSide.Peer).Last(), World.Now.AddDays(-5));
         var next = world.Report().Tls!.NextRenewal!;
         Assert.Equal(("orders-3-peer-tls", World.Now.AddDays(25)), (next.Name, next.NotAfter));
     }

@@ -26,9 +26,9 @@ static class IssuedCertificates
     /// certificate.</summary>
     public static ClusterView AddTo(ClusterView view)
     {
-        var diagnosis = Diagnosis.Of(view);
+        var diagnosis = Planner.Diagnose(view);
         var secrets = view.Secrets.ToList();
-        var handshakes = view.Handshakes.ToDictionary();
+        var handshakes = view.Tls.Handshakes.ToDictionary();
         foreach (var side in TlsSides.All.Where(side => view.Spec.Issuer(side).IsSelfSigned))
         {
             var authority = Authorities[(int)side];
@@ -43,11 +43,7 @@ static class IssuedCertificates
             }
         }
 
-        return view with
-        {
-            Secrets = secrets,
-            Handshakes = handshakes,
-        };
+        return (view with { Secrets = secrets }).With(view.Tls with { Handshakes = handshakes });
     }
 
     static V1Secret Leaf(StoreCluster cluster, DesiredCertificate wanted, CertificateAuthority authority)

@@ -28,14 +28,16 @@ public sealed class ManagedCertificatesTests
     [Fact]
     public void Without_cert_manager_nothing_begins_and_a_condition_says_so()
     {
-        var view = Begun().View() with { ManagedRefused = (Reason.CertManagerMissing, "install cert-manager") };
-        var plan = Planner.Decide(Diagnosis.Of(view));
+        var view = Begun()
+            .View()
+            .With(Begun().View().Tls with { CertificatesError = (Reason.CertManagerMissing, "install cert-manager") });
+        var plan = Planner.Decide(Planner.Diagnose(view));
         Assert.Null(plan.Step);
         Assert.Equal(Reason.CertManagerMissing, Assert.Single(plan.Blocked).Reason);
         Assert.Equal(
             "CertManagerMissing",
             StatusReport
-                .Build(Diagnosis.Of(view), plan, error: null)
+                .Build(Planner.Diagnose(view), plan, error: null)
                 .Conditions!.Single(condition => condition.Type == ConditionTypes.CertificatesReady)
                 .Reason
         );
@@ -46,10 +48,10 @@ public sealed class ManagedCertificatesTests
     {
         var view = Begun().Operation(Operations.Form, 1).View() with { Platform = Platform };
         var asked = new List<ManagedCertificate>();
-        while (Planner.Decide(Diagnosis.Of(view)).Step is Step.Apply { Object: ManagedCertificate next })
+        while (Planner.Decide(Planner.Diagnose(view)).Step is Step.Apply { Object: ManagedCertificate next })
         {
             asked.Add(next);
-            view = view with { Managed = [.. asked] };
+            view = view.With(view.Tls with { Certificates = [.. asked] });
         }
 
         Assert.Equal(
@@ -68,10 +70,10 @@ public sealed class ManagedCertificatesTests
         Assert.Contains("orders-1-0.orders-peers.shop.svc", asked[^1].Spec.DnsNames!);
         Assert.Equal(["127.0.0.1", "192.0.2.7"], asked[^1].Spec.IpAddresses!);
         Assert.Null(asked[0].Spec.DnsNames);
-        var plan = Planner.Decide(Diagnosis.Of(view));
+        var plan = Planner.Decide(Planner.Diagnose(view));
         Assert.Equal((RuleId.Certificates, Reason.CertificatePending), (plan.Rule, Assert.Single(plan.Blocked).Reason));
-        view = view with { Given = Secrets(asked) };
-        Assert.Equal(RuleId.Form, Planner.Decide(Diagnosis.Of(view)).Rule);
+        view = view.With(view.Tls with { ExternalSecrets = Secrets(asked) });
+        Assert.Equal(RuleId.Form, Planner.Decide(Planner.Diagnose(view)).Rule);
     }
 
     [Fact]
@@ -79,12 +81,16 @@ public sealed class ManagedCertificatesTests
     {
         var view = Formed(Tls, out var managed);
         managed[2] = Says(managed[2], "False", "DoesNotExist", "Referenced \"ClusterIssuer\" not found: corporate");
-        view = view with
-        {
-            Managed = managed,
-            Given = Secrets(managed.Where(certificate => certificate.Metadata.Name != "orders-1-server-tls")),
-        };
-        var blocked = Assert.Single(Planner.Decide(Diagnosis.Of(view)).Blocked);
+        view = view.With(
+            view.Tls with
+            {
+                Certificates = managed,
+                ExternalSecrets = Secrets(
+                    managed.Where(certificate => certificate.Metadata.Name != "orders-1-server-tls")
+                ),
+            }
+        );
+        var blocked = Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked);
         Assert.Equal((RuleId.Certificates, Reason.CertificatePending), (blocked.Rule, blocked.Reason));
         Assert.Equal(
             "cert-manager has yet to sign Certificate orders-1-server-tls; it says DoesNotExist: Referenced"
@@ -97,8 +103,8 @@ public sealed class ManagedCertificatesTests
     public void An_issuer_that_tells_no_authority_cannot_serve()
     {
         var view = Formed(Tls, out var managed);
-        view.Given["orders-client-tls"].Data.Remove("ca.crt");
-        var blocked = Assert.Single(Planner.Decide(Diagnosis.Of(view)).Blocked);
+        view.Tls.ExternalSecrets["orders-client-tls"].Data.Remove("ca.crt");
+        var blocked = Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked);
         Assert.Equal(Reason.SecretInvalid, blocked.Reason);
         Assert.Contains("its issuer does not tell whom to trust", blocked.Message, StringComparison.Ordinal);
     }
@@ -107,7 +113,7 @@ public sealed class ManagedCertificatesTests
     public void Changed_Certificates_follow_one_after_the_other_each_when_the_one_before_is_seen_to_be_shown()
     {
         var view = Loaded(Formed(Tls, out var managed));
-        Assert.Empty(Planner.Decide(Diagnosis.Of(view)).Blocked);
+        Assert.Empty(Planner.Decide(Planner.Diagnose(view)).Blocked);
         view = view with
         {
             Cluster = view.Cluster with { Spec = view.Spec with { Tls = Tls with { ExtraSans = ["store.example"] } } },
@@ -116,12 +122,12 @@ public sealed class ManagedCertificatesTests
         for (var number = 1; number <= 3; number++)
         {
             var index = number + 1;
-            var step = Assert.IsType<Step.Apply>(Planner.Decide(Diagnosis.Of(view)).Step);
+            var step = Assert.IsType<Step.Apply>(Planner.Decide(Planner.Diagnose(view)).Step);
             Assert.Equal($"orders-{number}-server-tls", step.Object.Metadata.Name);
             // It is written, and not signed yet.
             managed[index] = Says((ManagedCertificate)step.Object, "True", "Ready", "", generation: 1);
             (managed[index].Metadata.Generation, managed[index].Metadata.Uid) = (2, "uid");
-            view = view with { Managed = [.. managed] };
+            view = view.With(view.Tls with { Certificates = [.. managed] });
             if (number < 3)
                 Assert.Contains(
                     $"cert-manager has yet to sign Certificate orders-{number}-server-tls",
@@ -130,16 +136,18 @@ public sealed class ManagedCertificatesTests
                 );
             // It is signed, and not shown yet.
             managed[index] = Says(managed[index], "True", "Ready", "", generation: 2);
-            view = view with
-            {
-                Managed = [.. managed],
-                Given = new Dictionary<string, V1Secret>(view.Given)
+            view = view.With(
+                view.Tls with
                 {
-                    [managed[index].Metadata.Name] = Secret(managed[index].Spec),
-                },
-            };
+                    Certificates = [.. managed],
+                    ExternalSecrets = new Dictionary<string, V1Secret>(view.Tls.ExternalSecrets)
+                    {
+                        [managed[index].Metadata.Name] = Secret(managed[index].Spec),
+                    },
+                }
+            );
             // A kubelet is asked once to bring it; then it is waited for.
-            var refresh = Assert.IsType<Step.RefreshPod>(Planner.Decide(Diagnosis.Of(view)).Step);
+            var refresh = Assert.IsType<RefreshPod>(Planner.Decide(Planner.Diagnose(view)).Step);
             Assert.Equal($"orders-{number}-0", refresh.Pod);
             view.Pods.Single(pod => pod.Name() == refresh.Pod)
                 .SetAnnotation(Annotations.Certificates, refresh.Contents);
@@ -152,11 +160,11 @@ public sealed class ManagedCertificatesTests
             view = Loaded(view);
         }
 
-        Assert.Empty(Planner.Decide(Diagnosis.Of(view)).Blocked);
+        Assert.Empty(Planner.Decide(Planner.Diagnose(view)).Blocked);
 
         static string Waits(ClusterView view)
         {
-            var plan = Planner.Decide(Diagnosis.Of(view));
+            var plan = Planner.Decide(Planner.Diagnose(view));
             Assert.Null(plan.Step);
             return Assert
                 .Single(plan.Blocked, blocked =>
@@ -187,20 +195,25 @@ public sealed class ManagedCertificatesTests
         {
             [ManagedCertificates.NameAnnotation] = "orders-9-server-tls",
         };
-        view = view with
-        {
-            Managed = [.. managed, gone],
-            Given = new Dictionary<string, V1Secret>(view.Given) { [left.Metadata.Name] = left },
-        };
-        Assert.Equal(
-            new Step.DeleteManagedCertificate("orders-9-server-tls", "gone"),
-            Planner.Decide(Diagnosis.Of(view)).Step
+        view = view.With(
+            view.Tls with
+            {
+                Certificates = [.. managed, gone],
+                ExternalSecrets = new Dictionary<string, V1Secret>(view.Tls.ExternalSecrets)
+                {
+                    [left.Metadata.Name] = left,
+                },
+            }
         );
-        view = view with { Managed = managed };
-        Assert.Equal(new Step.DeleteSecret("orders-9-server-tls", "left"), Planner.Decide(Diagnosis.Of(view)).Step);
+        Assert.Equal(
+            new DeleteManagedCertificate("orders-9-server-tls", "gone"),
+            Planner.Decide(Planner.Diagnose(view)).Step
+        );
+        view = view.With(view.Tls with { Certificates = managed });
+        Assert.Equal(new DeleteSecret("orders-9-server-tls", "left"), Planner.Decide(Planner.Diagnose(view)).Step);
         // A Secret of that name which somebody else made stays.
         left.Metadata.Annotations.Clear();
-        Assert.Null(Planner.Decide(Diagnosis.Of(view)).Step);
+        Assert.Null(Planner.Decide(Planner.Diagnose(view)).Step);
     }
 
     [Fact]
@@ -212,14 +225,17 @@ public sealed class ManagedCertificatesTests
         {
             [ManagedCertificates.NameAnnotation] = "orders-operator-tls",
         };
-        var view = new TlsWorld(3).Without("orders-operator-tls").View() with
-        {
-            Given = new Dictionary<string, V1Secret> { [left.Metadata.Name] = left },
-        };
-        Assert.Equal(new Step.DeleteSecret("orders-operator-tls", "left"), Planner.Decide(Diagnosis.Of(view)).Step);
+        var view = new TlsWorld(3).Without("orders-operator-tls").View();
+        view = view.With(
+            view.Tls with
+            {
+                ExternalSecrets = new Dictionary<string, V1Secret> { [left.Metadata.Name] = left },
+            }
+        );
+        Assert.Equal(new DeleteSecret("orders-operator-tls", "left"), Planner.Decide(Planner.Diagnose(view)).Step);
         // One of that name which somebody else made stays, and is in the way.
         left.Metadata.Annotations.Clear();
-        Assert.IsType<Step.IssueCertificate>(Planner.Decide(Diagnosis.Of(view)).Step);
+        Assert.IsType<IssueCertificate>(Planner.Decide(Planner.Diagnose(view)).Step);
     }
 
     static World Begun() => new World().Spec(spec => spec with { Tls = Tls }).Named();
@@ -243,29 +259,37 @@ public sealed class ManagedCertificatesTests
         managed =
         [
             .. DesiredCertificate
-                .OfAll(Diagnosis.Of(world.View() with { Platform = Platform }), TlsSide.Client)
+                .OfAll(Planner.Diagnose(world.View() with { Platform = Platform }), TlsSide.Client)
                 .Select(wanted => ManagedCertificates.Build(world.Cluster(), wanted)),
         ];
         foreach (var certificate in managed)
             (certificate.Metadata.Uid, certificate.Metadata.Generation) = (certificate.Metadata.Name, 1);
-        return world.View() with { Platform = Platform, Managed = managed, Given = Secrets(managed) };
+        return (world.View() with { Platform = Platform }).With(
+            world.View().Tls with
+            {
+                Certificates = managed,
+                ExternalSecrets = Secrets(managed),
+            }
+        );
     }
 
     /// <summary>Each member shows what its Secret holds.</summary>
     static ClusterView Loaded(ClusterView view) =>
-        view with
-        {
-            Handshakes = Enumerable
-                .Range(1, 3)
-                .Select(number => new MemberName("orders", number))
-                .ToDictionary(
-                    member => (member, TlsSide.Client),
-                    member => new Handshake(
-                        Certificate.Read(view.Shown(member, TlsSide.Client), "tls.crt", "tls.key")!.Serial,
-                        AcceptsNext: false
-                    )
-                ),
-        };
+        view.With(
+            view.Tls with
+            {
+                Handshakes = Enumerable
+                    .Range(1, 3)
+                    .Select(number => new MemberName("orders", number))
+                    .ToDictionary(
+                        member => (member, TlsSide.Client),
+                        member => new Handshake(
+                            Certificate.Read(view.Shown(member, TlsSide.Client), "tls.crt", "tls.key")!.Serial,
+                            AcceptsNext: false
+                        )
+                    ),
+            }
+        );
 
     static ManagedCertificate Says(
         ManagedCertificate certificate,

@@ -29,7 +29,7 @@ public sealed class ProvidedCertificatesTests
             (RuleId.Certificates, Reason.SecretMissing),
             (Assert.Single(plan.Blocked).Rule, plan.Blocked[0].Reason)
         );
-        var status = StatusReport.Build(Diagnosis.Of(world.View()), plan, error: null);
+        var status = StatusReport.Build(Planner.Diagnose(world.View()), plan, error: null);
         foreach (var type in new[] { ConditionTypes.Ready, ConditionTypes.CertificatesReady })
         {
             var condition = status.Conditions!.Single(condition => condition.Type == type);
@@ -128,6 +128,7 @@ public sealed class ProvidedCertificatesTests
     {
         var cluster = Formed().Cluster();
         var set = MemberStatefulSet.Build(
+            Planner.Features,
             cluster,
             new MemberName("orders", 1),
             BootstrapMode.Sealed(new MemberName("orders", 1), "shop"),
@@ -155,8 +156,8 @@ public sealed class ProvidedCertificatesTests
             },
         };
         Assert.NotEqual(
-            MemberStatefulSet.TemplateFingerprint(cluster, World.Image),
-            MemberStatefulSet.TemplateFingerprint(renamed, World.Image)
+            MemberStatefulSet.TemplateFingerprint(Planner.Features, cluster, World.Image),
+            MemberStatefulSet.TemplateFingerprint(Planner.Features, renamed, World.Image)
         );
     }
 

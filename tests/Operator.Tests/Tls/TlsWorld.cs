@@ -18,7 +18,7 @@ sealed class TlsWorld
         foreach (var side in TlsSides.All)
         {
             Put(side, new CertificateAuthority(Mint(World.Now.AddDays(-60)), Next: null, Previous: null));
-            foreach (var wanted in DesiredCertificate.Of(Diagnosis.Of(world.View()), side))
+            foreach (var wanted in DesiredCertificate.Of(Planner.Diagnose(world.View()), side))
                 Issue(wanted, World.Now);
         }
     }
@@ -30,7 +30,7 @@ sealed class TlsWorld
     public static Certificate Mint(DateTime at) => CertificateSigner.Authority("test", TimeSpan.FromDays(300), at);
 
     public CertificateAuthority Authority(TlsSide side) =>
-        CertificateAuthority.Read(secrets[CertificateNames.Authority("orders", side)])!;
+        CertificateAuthority.Read(secrets[SecretNames.CA("orders", side)])!;
 
     public Certificate Leaf(string secret) => Certificate.Read(secrets[secret], "tls.crt", "tls.key")!;
 
@@ -73,7 +73,7 @@ sealed class TlsWorld
     /// <summary>Every certificate of the side anew.</summary>
     public TlsWorld IssueAll(TlsSide side, DateTime at)
     {
-        foreach (var wanted in DesiredCertificate.Of(Diagnosis.Of(world.View()), side).ToList())
+        foreach (var wanted in DesiredCertificate.Of(Planner.Diagnose(world.View()), side).ToList())
             Issue(wanted, at);
         return this;
     }
@@ -97,7 +97,7 @@ sealed class TlsWorld
             Secrets = [.. secrets.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => pair.Value)],
         };
 
-    public Plan Plan() => Planner.Decide(Diagnosis.Of(View()));
+    public Plan Plan() => Planner.Decide(Planner.Diagnose(View()));
 
-    public StoreClusterStatus Report() => StatusReport.Build(Diagnosis.Of(View()), Plan(), error: null);
+    public StoreClusterStatus Report() => StatusReport.Build(Planner.Diagnose(View()), Plan(), error: null);
 }

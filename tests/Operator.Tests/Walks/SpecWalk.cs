@@ -145,7 +145,7 @@ sealed class SpecWalk : IWalk
                 : volumesLeft ? ("another StoreCluster with the same spec", past[^1])
                 : changes.Otherwise(past[^1]);
         if (
-            SpecValidation.Check(simulation.Cluster(Scenario.Cluster)) is { } wrong
+            SpecValidation.Check(Planner.Features, simulation.Cluster(Scenario.Cluster)) is { } wrong
             && wrong.Contains("when the cluster began", StringComparison.Ordinal)
             && chance.Next(2) == 0
         )
@@ -331,7 +331,7 @@ sealed class SpecWalk : IWalk
     bool IsRetrying() =>
         spec is not null
         && Wanted().Update.OnFailure == UpdateSpec.Retry
-        && SpecValidation.Check(simulation.Cluster(Scenario.Cluster)) is null
+        && SpecValidation.Check(Planner.Features, simulation.Cluster(Scenario.Cluster)) is null
         && IsImageMissing();
 
     bool IsImageMissing() =>
@@ -362,7 +362,7 @@ sealed class SpecWalk : IWalk
             return;
         }
 
-        if (SpecValidation.Check(cluster) is { } wrong)
+        if (SpecValidation.Check(Planner.Features, cluster) is { } wrong)
         {
             Assert.Contains("spec.", wrong, StringComparison.Ordinal);
             Assert.Equal(("False", "InvalidSpec", wrong), (ready.Status, ready.Reason, ready.Message));

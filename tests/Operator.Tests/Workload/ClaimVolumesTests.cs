@@ -23,7 +23,9 @@ public sealed class ClaimVolumesTests
             .Cluster;
         var member = new MemberName(cluster.Metadata.Name, 1);
         var ticket = BootstrapMode.Form(member, cluster.Metadata.NamespaceProperty);
-        var pod = MemberStatefulSet.Build(cluster, member, ticket, "token", "store:1").Spec.Template.Spec;
+        var pod = MemberStatefulSet
+            .Build(Planner.Features, cluster, member, ticket, "token", "store:1")
+            .Spec.Template.Spec;
         var volume = Assert.Single(pod.Volumes, volume => volume.PersistentVolumeClaim?.ClaimName == "backups");
         Assert.Equal(
             ["/etc/store/backup/volume", "/etc/store/restore/volume"],

@@ -167,6 +167,7 @@ public sealed class PodTests
         var written = KubernetesJson.Serialize(spec);
         var cluster = new World().Spec(_ => spec).Cluster();
         var set = MemberStatefulSet.Build(
+            Planner.Features,
             cluster,
             member,
             BootstrapMode.Form(member, World.Namespace),

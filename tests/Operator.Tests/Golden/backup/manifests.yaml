@@ -152,8 +152,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: df64988efc746100
-    storecluster.io/checksum: a482bbc294baf974
+    storecluster.io/applied: "9447f62f9f277c00"
+    storecluster.io/checksum: "06ec3b49f68e4719"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -180,7 +180,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "2c5d3830bcb3beb0"
+        storecluster.io/render: "8e975416df2b82ca"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -478,8 +478,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: dfd1f1baa6daffac
-    storecluster.io/checksum: "6e8af19f61e5d9cd"
+    storecluster.io/applied: "3174e98231e28968"
+    storecluster.io/checksum: fbeebd183b5882ad
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -506,7 +506,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "2c5d3830bcb3beb0"
+        storecluster.io/render: "8e975416df2b82ca"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"

@@ -132,8 +132,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "2c9977c8549c077a"
-    storecluster.io/checksum: "5b88e5628a0196e9"
+    storecluster.io/applied: acf6d83bd2567c79
+    storecluster.io/checksum: cd83bbaa3f7165e6
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -160,7 +160,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "17ac42b804c21ed7"
+        storecluster.io/render: "32da30eae4f50b39"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -387,8 +387,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "6f0d40af5fd47fee"
-    storecluster.io/checksum: "231fcb09f7633fb1"
+    storecluster.io/applied: "31547edb4196b151"
+    storecluster.io/checksum: "8c69e7ee4cf682df"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -415,7 +415,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "17ac42b804c21ed7"
+        storecluster.io/render: "32da30eae4f50b39"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store

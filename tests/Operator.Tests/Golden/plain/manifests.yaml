@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: d64ead4d27c548fb
-    storecluster.io/checksum: "813de87d63abe121"
+    storecluster.io/applied: "4477dc083d045857"
+    storecluster.io/checksum: "720c734b0533c1b3"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "852c3099fb3c35ff"
+        storecluster.io/render: "86753deeb4cb59a8"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -315,8 +315,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "108c18c019e397bd"
-    storecluster.io/checksum: b3a7cd5f8ce0f21b
+    storecluster.io/applied: "99bf34621b275481"
+    storecluster.io/checksum: "8af9f4fb5093f81e"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -343,7 +343,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "852c3099fb3c35ff"
+        storecluster.io/render: "86753deeb4cb59a8"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "2c55d39585d14a8c"
-    storecluster.io/checksum: "543fb0af95eea5a1"
+    storecluster.io/applied: a88732bd0cce4350
+    storecluster.io/checksum: "67f101564672c497"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "1186c8ad5799f3ca"
+        storecluster.io/render: "0b1c7763b82a0ffe"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -443,8 +443,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: bf61e54c12f6a8fd
-    storecluster.io/checksum: "6324c39bc884d591"
+    storecluster.io/applied: c85d5d4b74b9c4c9
+    storecluster.io/checksum: f886c9cf8e787483
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -471,7 +471,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "1186c8ad5799f3ca"
+        storecluster.io/render: "0b1c7763b82a0ffe"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"

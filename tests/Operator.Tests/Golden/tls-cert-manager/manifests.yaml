@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "1ca1be793d0ae3cf"
-    storecluster.io/checksum: "23ad5142849c132c"
+    storecluster.io/applied: "3aa591feaf47b54d"
+    storecluster.io/checksum: "34dc26505c1b2ffe"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: e61feb3a786651cb
+        storecluster.io/render: "93e97e726aa7e846"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -314,8 +314,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: c64e5766e2e2418b
-    storecluster.io/checksum: cb66c4a6d98b61ce
+    storecluster.io/applied: "112b4b2e5927bf61"
+    storecluster.io/checksum: "82ac02d8a886c84a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -342,7 +342,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: e61feb3a786651cb
+        storecluster.io/render: "93e97e726aa7e846"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics

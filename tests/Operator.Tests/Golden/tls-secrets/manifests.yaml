@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: fe2294d658865a19
-    storecluster.io/checksum: a771132e3fda8a27
+    storecluster.io/applied: ccd61d9ea7cd7ffa
+    storecluster.io/checksum: bd75dc5e41a10075
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: e2e1ae91590c5cb4
+        storecluster.io/render: "69627cb857e04d69"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -315,8 +315,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "2b7c70c372e43101"
-    storecluster.io/checksum: "38de9892a09927a3"
+    storecluster.io/applied: "8ff0848cfd0e92ea"
+    storecluster.io/checksum: "1238cbbf28a2ae37"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -343,7 +343,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: e2e1ae91590c5cb4
+        storecluster.io/render: "69627cb857e04d69"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "5a1fa7fd83706a5b"
-    storecluster.io/checksum: "2d4d86acfbf70b81"
+    storecluster.io/applied: "477b62d3216c9f37"
+    storecluster.io/checksum: "3d9843fd4b02e7a8"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "89b082d0ff7ecabd"
+        storecluster.io/render: ea85a9e4ffa84ae8
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -316,8 +316,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "5906223a0f627bdf"
-    storecluster.io/checksum: "21bdff43e33a2a58"
+    storecluster.io/applied: "006d13e24cd54ef3"
+    storecluster.io/checksum: "6b73d618d362103a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -344,7 +344,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "89b082d0ff7ecabd"
+        storecluster.io/render: ea85a9e4ffa84ae8
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics

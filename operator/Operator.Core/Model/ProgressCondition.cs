@@ -28,24 +28,6 @@ static class ProgressCondition
             _ => reason.Class == ReasonClass.NeedsAction ? TimeSpan.FromSeconds(30) : null,
         };
 
-    /// <param name="error">Why the last step failed; null if it succeeded.</param>
-    public static V1Condition? OfCluster(Diagnosis diagnosis, Plan plan, ConditionValue ready, string? error)
-    {
-        var view = diagnosis.View;
-        var (before, generation) = (view.Status.Conditions, view.Cluster.Metadata.Generation);
-        var causes = Causes(diagnosis, plan, ready, error).ToList();
-        if (causes.Count == 0)
-            return null;
-        var cause = causes.MinBy(cause => Urgency(cause.Reason));
-        // The rules below a step were not evaluated, so the cause that one of them reported may still be there.
-        return
-            plan.Step is not null
-            && Current(before, generation) is { } current
-            && Urgency(Reasons.Of(current)) < Urgency(cause.Reason)
-            ? current
-            : Of(before, cause, generation, view.ObservedAt);
-    }
-
     public static V1Condition Of(
         IReadOnlyList<V1Condition>? before,
         ConditionValue cause,
@@ -61,30 +43,9 @@ static class ProgressCondition
         return Conditions.Set(same is null ? null : before, type, cause with { Status = "True" }, generation, now);
     }
 
-    static V1Condition? Current(IReadOnlyList<V1Condition>? conditions, long? generation) =>
+    public static V1Condition? Current(IReadOnlyList<V1Condition>? conditions, long? generation) =>
         conditions?.FirstOrDefault(condition =>
             condition.Type is ConditionTypes.Reconciling or ConditionTypes.Stalled
             && condition.ObservedGeneration == generation
         );
-
-    static TimeSpan Urgency(Reason reason) => GracePeriod(reason) ?? TimeSpan.MaxValue;
-
-    /// <summary>Everything between the cluster and its spec. Among equally urgent causes the first wins.</summary>
-    static IEnumerable<ConditionValue> Causes(Diagnosis diagnosis, Plan plan, ConditionValue ready, string? error)
-    {
-        if (ready.Status != "True")
-            yield return ready;
-        if (error is not null)
-            yield return new("True", Reason.ObjectRejected, error);
-        foreach (var blocked in plan.Blocked.Where(blocked => blocked.Reason.Class != ReasonClass.Waiting))
-            yield return new("True", blocked.Reason, blocked.Message!);
-        // A learner fails its readiness probe for as long as it takes to copy the data.
-        var unready = diagnosis.Members.Where(member =>
-            member is not ({ Ready: true } or { Learner: true, Health.Reason: Reason.ReadinessFailed })
-        );
-        foreach (var member in ready.Status == "True" ? [] : unready)
-            yield return new("True", member.Health.Reason, member.Health.Message);
-        if (plan.Step is { } step)
-            yield return new("True", Reason.Applying, StepText.Of(step));
-    }
 }

@@ -71,14 +71,7 @@ sealed record RestoreMounts(
                 return;
             var folder = $"/etc/store/{name}/{what}";
             arguments.Add($"--{flag}={folder}/{entry}");
-            mounts.Add(
-                new V1VolumeMount
-                {
-                    Name = $"{name}-{what}",
-                    MountPath = folder,
-                    ReadOnlyProperty = true,
-                }
-            );
+            mounts.Add(PodVolumes.ReadOnly($"{name}-{what}", folder));
             volumes.Add(BackupMounts.Secret($"{name}-{what}", secret, entry));
         }
     }

@@ -56,6 +56,6 @@ public abstract record RestoreSource
     {
         if (view.Status.Restore is { } latched)
             return new Found(latched);
-        return view.Spec.Bootstrap?.Restore is { } wanted ? Of(wanted, view.RestoreBackup) : null;
+        return view.Spec.Bootstrap?.Restore is { } wanted ? Of(wanted, view.Bootstrap.SourceBackup) : null;
     }
 }

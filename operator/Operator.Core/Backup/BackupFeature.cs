@@ -1,0 +1,21 @@
+namespace Operator.Core;
+
+/// <summary>Runs a backup agent next to each member, and reports what is recoverable.</summary>
+sealed class BackupFeature : Feature
+{
+    public override IEnumerable<Rule> Rules { get; } =
+    [new("Secrets", Stage.Prerequisites + 30, ReferencedSecrets.Check)];
+
+    public override void ConfigureTemplate(PodBuilder pod) => AgentContainer.AddTo(pod);
+
+    public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
+        Diagnosis diagnosis,
+        Plan plan
+    ) => [(ConditionTypes.BackupReady, BackupReadyCondition.Judge(diagnosis))];
+
+    public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
+        status with
+        {
+            Backup = BackupReport.Build(diagnosis),
+        };
+}

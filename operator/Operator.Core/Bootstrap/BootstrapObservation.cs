@@ -1,0 +1,16 @@
+namespace Operator.Core;
+
+/// <summary>The source of a new cluster's data.</summary>
+public sealed record BootstrapObservation
+{
+    /// <summary>The StoreBackup that spec.bootstrap.restore names; null where there is none.</summary>
+    public StoreBackup? SourceBackup { get; init; }
+}
+
+public static class BootstrapView
+{
+    extension(ClusterView view)
+    {
+        public BootstrapObservation Bootstrap => view.Observed<BootstrapObservation>() ?? new();
+    }
+}

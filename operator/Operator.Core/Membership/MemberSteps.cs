@@ -1,0 +1,13 @@
+namespace Operator.Core;
+
+/// <summary>A change that members agree on. They refuse it while it would cost the quorum.</summary>
+public abstract record MemberChange(string Description) : Step(Description);
+
+public sealed record AddLearner(MemberName Member, string PeerUrl) : MemberChange($"adding {Member} as a learner");
+
+public sealed record Promote(MemberName Member, ulong Id) : MemberChange($"promoting {Member}");
+
+public sealed record MoveLeader(MemberName From, MemberName To, ulong ToId)
+    : MemberChange($"moving leadership from {From} to {To}");
+
+public sealed record RemoveMember(MemberName Member, ulong Id) : MemberChange($"removing {Member}");

@@ -1,0 +1,14 @@
+namespace Operator.Core;
+
+/// <summary>Bootstraps a cluster as a copy of a running etcd.</summary>
+sealed class MigrationFeature : Feature
+{
+    public override void ConfigureMember(PodBuilder pod, MemberIdentity member) =>
+        MigrationContainer.AddTo(pod, member);
+
+    public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
+        status with
+        {
+            Etcd = MigrationReport.Numbers(diagnosis.View),
+        };
+}

@@ -1,0 +1,5 @@
+namespace Operator.Core;
+
+/// <summary>Has a pod that copies an etcd take its place, or goes back on that while it has not begun.</summary>
+public sealed record TellSwitchOver(string Pod, string Uid, bool SwitchOver)
+    : Step(SwitchOver ? "taking etcd's place" : "following etcd");

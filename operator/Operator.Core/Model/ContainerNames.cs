@@ -1,0 +1,10 @@
+namespace Operator.Core;
+
+/// <summary>The containers that the operator puts into a member's pod.</summary>
+public static class ContainerNames
+{
+    public const string Store = "store";
+    public const string Agent = "backup-agent";
+    public const string Restore = "restore";
+    public const string Migrate = "migrate";
+}

@@ -1,0 +1,17 @@
+namespace Operator.Core;
+
+/// <summary>Has Prometheus scrape the members, through annotations or a PodMonitor.</summary>
+sealed class MonitoringFeature : Feature
+{
+    public override IEnumerable<Rule> Rules { get; } =
+    [new("Monitoring", Stage.Prerequisites + 100, MemberMonitor.Keep)];
+
+    public override void ConfigureTemplate(PodBuilder pod)
+    {
+        if (pod.Cluster.Spec.Monitoring.Mode != MonitoringSpec.Annotations)
+            return;
+        pod.Annotations["prometheus.io/scrape"] = "true";
+        pod.Annotations["prometheus.io/port"] = $"{Ports.Metrics}";
+        pod.Annotations["prometheus.io/path"] = "/metrics";
+    }
+}

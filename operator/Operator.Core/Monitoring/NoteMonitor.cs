@@ -1,0 +1,10 @@
+namespace Operator.Core;
+
+public sealed record NoteMonitor(bool? Monitored) : Step.Journal("changing how members are scraped")
+{
+    public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
+        status with
+        {
+            Journal = JournalStatus.Of(status.Journal, journal => journal with { Monitored = Monitored }),
+        };
+}

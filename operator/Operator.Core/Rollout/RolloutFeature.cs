@@ -1,0 +1,32 @@
+namespace Operator.Core;
+
+/// <summary>Applies the members' StatefulSets, and performs rolling updates and rollbacks.</summary>
+sealed class RolloutFeature : Feature
+{
+    internal static readonly Rule Roll = new("Roll", Stage.Change + 10, RestartRules.Roll);
+
+    public override IEnumerable<Rule> Rules { get; } =
+    [
+        new("Templates", Stage.Members + 10, StatefulSetRules.Keep),
+        new("Rollback", Stage.Repair, Rollback.Start),
+        new("RestartStuckPod", Stage.Repair + 10, RestartRules.RestartStuckPod),
+        new("GrowFirst", Stage.Change, QuotaGrowth.GrowFirst),
+        Roll,
+    ];
+
+    public override IEnumerable<string?> Validate(StoreCluster cluster) =>
+        [ContainerResources.CheckMemoryLimit(cluster.Spec), UpdateWindows.Check(cluster.Spec.Update)];
+
+    public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
+        Diagnosis diagnosis,
+        Plan plan
+    ) => [(ConditionTypes.UpdatePending, UpdatePendingCondition.Judge(diagnosis, plan))];
+
+    public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
+        status with
+        {
+            RestartedAt = RestartRules.Completed(diagnosis) ?? status.RestartedAt,
+            Update = Rollback.Remember(diagnosis, Conditions.Find(status.Conditions, ConditionTypes.Ready)!),
+            DefaultImage = diagnosis.View.Formed ? diagnosis.View.TakenDefaultImage : null,
+        };
+}

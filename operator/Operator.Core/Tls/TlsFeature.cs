@@ -1,0 +1,44 @@
+using k8s;
+using k8s.Models;
+
+namespace Operator.Core;
+
+/// <summary>Issues, renews and mounts certificates, and rotates CAs.</summary>
+sealed class TlsFeature : Feature
+{
+    public override IEnumerable<Rule> Rules { get; } =
+    [
+        new("Certificates", Stage.Prerequisites + 40, CertificateRules.Keep)
+        {
+            Blocking = Blocking.UntilBootstrapped,
+            RunsWhilePaused = true,
+        },
+        new("LeftoverCertificates", Stage.Cleanup + 30, CertificateRules.Leftovers),
+    ];
+
+    public override IEnumerable<string?> Validate(StoreCluster cluster) => [TlsValidation.Check(cluster)];
+
+    public override IEnumerable<IKubernetesObject<V1ObjectMeta>> Children(ClusterView view) =>
+        [.. view.Secrets.Where(secret => !SecretRetention.IsReleased(view, secret)), .. view.Tls.Certificates];
+
+    public override void ConfigureTemplate(PodBuilder pod)
+    {
+        pod.Store.Args = [.. pod.Store.Args, .. MemberTls.Arguments(pod.Cluster)];
+        pod.Store.VolumeMounts = [.. pod.Store.VolumeMounts, .. TlsSides.All.Select(MemberTls.Mount)];
+        pod.AddVolumes(MemberTls.SharedVolumes(pod.Cluster.Spec));
+    }
+
+    public override void ConfigureMember(PodBuilder pod, MemberIdentity member) =>
+        pod.AddVolumes(MemberTls.Volumes(pod.Cluster.Spec, member.Name));
+
+    public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
+        Diagnosis diagnosis,
+        Plan plan
+    ) => [(ConditionTypes.CertificatesReady, CertificatesReadyCondition.Judge(diagnosis))];
+
+    public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
+        status with
+        {
+            Tls = CertificateReport.Build(diagnosis),
+        };
+}

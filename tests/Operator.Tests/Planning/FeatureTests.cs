@@ -1,0 +1,96 @@
+using k8s.Models;
+using Operator.Core;
+using Xunit;
+
+namespace Operator.Tests;
+
+/// <summary>A feature that is defined only in this file takes effect once it is in the list of features.</summary>
+public sealed class FeatureTests
+{
+    const string ServiceName = "orders-debug";
+
+    [Fact]
+    public void Its_rule_applies_an_object_once()
+    {
+        var view = Enabled(Serving());
+        var plan = Planner.Decide(Planner.Diagnose(view));
+        var service = Assert.IsType<V1Service>(Assert.IsType<Step.Apply>(plan.Step).Object);
+        Assert.Equal(("DebugService", ServiceName), (plan.Rule, service.Name()));
+
+        var applied = view with { Services = [.. view.Services, service] };
+        Assert.NotEqual("DebugService", Planner.Decide(Planner.Diagnose(applied)).Rule);
+    }
+
+    [Fact]
+    public void Its_rule_runs_after_those_with_a_lower_priority()
+    {
+        var view = Enabled(Serving()) with { Services = [] };
+        Assert.Equal(RuleId.Services, Planner.Decide(Planner.Diagnose(view)).Rule);
+    }
+
+    [Fact]
+    public void Its_part_of_the_pod_template_causes_a_rolling_update()
+    {
+        Assert.DoesNotContain(Planner.Diagnose(Serving()).Members, member => member.Outdated);
+
+        var diagnosis = Planner.Diagnose(Enabled(Serving()));
+        Assert.All(diagnosis.Members, member => Assert.True(member.Outdated));
+        var name = diagnosis.Members[0].Name;
+        var set = DesiredStatefulSet.Member(diagnosis.View, name, BootstrapMode.Sealed(name, "shop"), set: null);
+        Assert.Contains("--enable-pprof", set.Spec.Template.Spec.Containers[0].Args);
+    }
+
+    [Fact]
+    public void Its_observation_reaches_its_rule_and_its_condition()
+    {
+        var diagnosis = Planner.Diagnose(Enabled(Serving()).With(new DebugObservation("the port is taken")));
+        var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
+
+        Assert.Contains(status.Blocked!, blocked => blocked is { Rule: "DebugService", Message: "the port is taken" });
+        var condition = Conditions.Find(status.Conditions, "DebugReady")!;
+        Assert.Equal(("False", "the port is taken"), (condition.Status, condition.Message));
+    }
+
+    [Fact]
+    public void No_two_rules_have_the_same_name_or_priority()
+    {
+        var rules = Serving().Rules.ToList();
+        Assert.Distinct(rules.Select(rule => rule.Name));
+        Assert.Distinct(rules.Select(rule => rule.Priority));
+    }
+
+    static ClusterView Serving() => new World().Formed(3).View();
+
+    static ClusterView Enabled(ClusterView view) => view with { Features = [.. Planner.Features, new DebugFeature()] };
+
+    sealed record DebugObservation(string Conflict);
+
+    sealed class DebugFeature : Feature
+    {
+        public override IEnumerable<Rule> Rules => [new("DebugService", Stage.Prerequisites + 15, KeepService)];
+
+        public override void ConfigureTemplate(PodBuilder pod) => pod.Store.Args.Add("--enable-pprof");
+
+        public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
+            Diagnosis diagnosis,
+            Plan plan
+        )
+        {
+            if (diagnosis.View.Observed<DebugObservation>() is { } seen)
+                yield return ("DebugReady", new("False", Reason.ResourceConflict, seen.Conflict));
+        }
+
+        static Decision? KeepService(Diagnosis diagnosis)
+        {
+            var view = diagnosis.View;
+            if (view.Observed<DebugObservation>() is { } seen)
+                return new Decision.Decline(Reason.ResourceConflict, seen.Conflict);
+            var service = new V1Service
+            {
+                Metadata = new() { Name = ServiceName },
+                Spec = new() { Selector = Labels.Selector(view.Name) },
+            };
+            return ChildObject.Keep(ChildObject.Complete(view.Cluster, service), view.Services);
+        }
+    }
+}
