@@ -76,6 +76,12 @@ public sealed record RequiredAccess(AccessKind Kind)
     /// </summary>
     public bool WritesLeases { get; init; }
 
+    /// <summary>The operation is on keys or leases, and writes none of them.</summary>
+    public bool OnlyReads =>
+        Kind is AccessKind.Keys or AccessKind.Open
+        && !Keys.Any(key => key.Writes)
+        && !Leases.Any(lease => lease.Writes);
+
     /// <summary>Of the user or role that is looked at.</summary>
     public string Name { get; init; } = "";
 

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Text.Json;
 using Google.Protobuf;
 using Store.Server;
+using Store.Server.Tests;
 
 namespace Store.Fuzz;
 
@@ -13,8 +14,8 @@ sealed class GatewayJson : Parser
         ["null", "true", "\"\"", "{}", "[]", "1e9", "-0.0", "\\ud800", "\\u0000", "9223372036854775808", "=="];
 
     public override IEnumerable<byte[]> Seeds() =>
-        from path in GatewayRoutes.Paths
-        from message in SampleMessages.Of(GatewayRoutes.Find(path)!.InputType)
+        from path in MethodRows.GatewayPaths
+        from message in SampleMessages.Of(MethodRows.Table.FindRoute(path)!.Descriptor.InputType)
         select Records.Join(Utf8(path), Json(message));
 
     public static byte[] Json(IMessage message)
@@ -28,7 +29,7 @@ sealed class GatewayJson : Parser
     public override void Run(byte[] input)
     {
         var records = Records.Split(input);
-        if (GatewayRoutes.Find(Text(records[0])) is not { } method)
+        if (MethodRows.Table.FindRoute(Text(records[0]))?.Descriptor is not { } method)
             return;
         // Inline scheduling makes the reader parse each piece before the next is written.
         var body = new Pipe(new(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));

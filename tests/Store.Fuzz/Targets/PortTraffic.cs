@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Store.Server;
+using Store.Server.Tests;
 
 namespace Store.Fuzz;
 
@@ -82,7 +83,9 @@ sealed class PortTraffic(bool isPeer) : Parser
             yield return Http("GET", path, "Origin: http://localhost\r\n", []);
         foreach (var path in new[] { "/v3/kv/txn", "/v3/watch", "/v3/lock/lock", "/v3/history/difference" })
         {
-            var body = GatewayJson.Json(SampleMessages.Of(GatewayRoutes.Find(path)!.InputType).Last());
+            var body = GatewayJson.Json(
+                SampleMessages.Of(MethodRows.Table.FindRoute(path)!.Descriptor.InputType).Last()
+            );
             yield return Http("POST", path, $"Content-Length: {body.Length}\r\nGrpc-Timeout: 1S\r\n", body);
             yield return Http("POST", path, "Transfer-Encoding: chunked\r\n", Utf8("2\r\n{}\r\n0\r\n\r\n"));
         }

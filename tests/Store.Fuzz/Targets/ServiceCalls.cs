@@ -38,8 +38,9 @@ sealed class ServiceCalls : Parser
     long calls;
 
     public static Dictionary<string, MethodDescriptor> Methods =>
-        field ??= EtcdServices
-            .WithHealth.Append(Protocol.History.HistoryService.Descriptor)
+        field ??= EtcdMethods
+            .Services.Append(Protocol.GrpcHealth.Health.Descriptor)
+            .Append(Protocol.History.HistoryService.Descriptor)
             .SelectMany(service => service.Methods)
             .Where(method => !Excluded.Contains(method.Name))
             .ToDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);

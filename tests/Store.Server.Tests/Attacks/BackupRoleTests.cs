@@ -146,8 +146,8 @@ public sealed class BackupRoleTests : IAsyncLifetime
     public async Task Whoever_has_an_agents_login_can_take_copies_and_do_nothing_else()
     {
         await GrantAsync(Agent);
-        var all = EtcdServices
-            .Descriptors.Concat([Backup.Descriptor, HistoryService.Descriptor])
+        var all = EtcdMethods
+            .Services.Concat([Backup.Descriptor, HistoryService.Descriptor])
             .SelectMany(service => service.Methods.Select(method => $"{service.FullName}/{method.Name}"));
         Assert.Equal(
             all.Order(StringComparer.Ordinal),

@@ -1,7 +1,5 @@
 using System.Net;
-using System.Reflection;
 using System.Security.Cryptography.X509Certificates;
-using Google.Protobuf.Reflection;
 using LocalCluster;
 using Xunit;
 
@@ -15,6 +13,10 @@ public sealed class ListenerTests : IDisposable
     /// to say so here, too.</summary>
     static readonly string[] OnMetrics = ["/health", "/livez", "/readyz", "/version", "/metrics"],
         OnPeers = ["/raft/connect", "/members", "/version", "/health", "/raft/probing", "/downgrade/enabled"];
+
+    static readonly Served Metrics = new(OnMetrics),
+        Peers = new(OnPeers),
+        HttpClients = new([.. OnMetrics, "/debug/vars"], HasGateway: true);
 
     static readonly string[] Elsewhere =
     [
@@ -62,8 +64,6 @@ public sealed class ListenerTests : IDisposable
     [Fact]
     public async Task Whoever_tries_everything_on_the_metrics_port_and_the_peer_port_gets_what_is_meant_for_everybody()
     {
-        Assert.Equal(OnMetrics, Listener.Metrics.Paths);
-        Assert.Equal(OnPeers, Listener.Peers.Paths);
         var (clear, secured, peers) = (Url("http"), Url("https"), Url("http"));
         await using var store = await StoreUnderTest.StartAsync(
             Token,
@@ -76,10 +76,10 @@ public sealed class ListenerTests : IDisposable
                 $"--initial-advertise-peer-urls={peers}",
             ]
         );
-        await CompareAsync(clear, Listener.Metrics);
-        await CompareAsync(secured, Listener.Metrics);
-        await CompareAsync(peers, Listener.Peers);
-        await CompareAsync(store.Url, Listener.Clients);
+        await CompareAsync(clear, Metrics);
+        await CompareAsync(secured, Metrics);
+        await CompareAsync(peers, Peers);
+        await CompareAsync(store.Url, HttpClients with { HasGrpc = true });
         foreach (var url in new[] { store.Url, secured })
         {
             using var stranger = TlsClientTests.Http(null);
@@ -92,32 +92,11 @@ public sealed class ListenerTests : IDisposable
     {
         var plain = Url("http");
         await using var store = await StoreUnderTest.StartAsync(Token, $"--listen-client-http-urls={plain}");
-        await CompareAsync(plain, Listener.HttpClients);
-        await CompareAsync(store.Url, Listener.GrpcClients);
+        await CompareAsync(plain, HttpClients);
+        await CompareAsync(store.Url, new([], HasGrpc: true));
     }
 
-    [Fact]
-    public void Every_service_is_on_the_list_for_clients() =>
-        Assert.Equal(
-            Methods.Select(method => method.Service.FullName).Distinct().Order(StringComparer.Ordinal),
-            Listener.Clients.Services.Order(StringComparer.Ordinal)
-        );
-
-    /// <summary>Of all that the program's protocol has, and of reflection.</summary>
-    static IReadOnlyList<MethodDescriptor> Methods { get; } =
-    [
-        .. typeof(Protocol.Etcdserverpb.RpcReflection)
-            .Assembly.GetTypes()
-            .Select(type => type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static))
-            .Where(property => property?.PropertyType == typeof(FileDescriptor))
-            .Select(property => (FileDescriptor)property!.GetValue(null)!)
-            .Append(Grpc.Reflection.V1.ReflectionReflection.Descriptor)
-            .Append(Grpc.Reflection.V1Alpha.ReflectionReflection.Descriptor)
-            .SelectMany(file => file.Services)
-            .SelectMany(service => service.Methods),
-    ];
-
-    async Task CompareAsync(string url, Listener list)
+    async Task CompareAsync(string url, Served list)
     {
         using var bare = TlsClientTests.Http(url.StartsWith("https", StringComparison.Ordinal) ? known : null);
         using var named = TlsClientTests.Http(known);
@@ -130,7 +109,7 @@ public sealed class ListenerTests : IDisposable
                 async Task TryAsync(HttpMethod method, string path, string? type, bool expected)
                 {
                     // Members speak HTTP/1.1 alone.
-                    expected &= list != Listener.Peers || version == HttpVersion.Version11;
+                    expected &= list != Peers || version == HttpVersion.Version11;
                     var patience = expected ? SilenceMax : RefusalMax;
                     if (await IsServedAsync(http, method, url + path, type, version, patience) != expected)
                         wrong.Add($"{method} {path} {type} HTTP/{version}: {(expected ? "not served" : "served")}");
@@ -138,13 +117,13 @@ public sealed class ListenerTests : IDisposable
 
                 foreach (var path in OnMetrics.Union(OnPeers).Concat(Elsewhere))
                     await TryAsync(HttpMethod.Get, path, null, list.Paths.Contains(path));
-                foreach (var path in GatewayRoutes.Paths)
+                foreach (var path in MethodRows.GatewayPaths)
                     await TryAsync(HttpMethod.Post, path, "application/json", list.HasGateway);
-                foreach (var method in Methods)
+                foreach (var method in MethodRows.Table.Methods)
                 {
-                    var path = $"/{method.Service.FullName}/{method.Name}";
+                    var path = method.Path;
                     var isGrpc = version == HttpVersion.Version20;
-                    var served = isGrpc && list.Services.Contains(method.Service.FullName);
+                    var served = isGrpc && list.HasGrpc;
                     await TryAsync(HttpMethod.Post, path, "application/grpc", served);
                     await TryAsync(HttpMethod.Post, path, "application/grpc-web", expected: false);
                     await TryAsync(HttpMethod.Post, path, "application/grpc-web-text", expected: false);
@@ -155,7 +134,7 @@ public sealed class ListenerTests : IDisposable
             }
         }
 
-        Assert.True(wrong.Count == 0, $"{list.Flag} {url}:\n{string.Join('\n', wrong)}");
+        Assert.True(wrong.Count == 0, $"{url}:\n{string.Join('\n', wrong)}");
     }
 
     static async Task<bool> IsServedAsync(
@@ -207,6 +186,8 @@ public sealed class ListenerTests : IDisposable
     }
 
     static string Url(string scheme) => $"{scheme}://127.0.0.1:{Ports.Take()}";
+
+    sealed record Served(string[] Paths, bool HasGateway = false, bool HasGrpc = false);
 
     public void Dispose()
     {

@@ -71,6 +71,9 @@ public sealed class AuditLogTests : IDisposable
         Assert.DoesNotContain("/health", text, StringComparison.Ordinal);
     }
 
+    static AuditSubject SubjectOf(Google.Protobuf.IMessage request) =>
+        MethodRows.Table.Methods.Single(row => row.Descriptor.InputType == request.Descriptor).AuditSubjectOf(request)!;
+
     static List<JsonElement> Lines(string text) =>
         [
             .. text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
@@ -114,7 +117,7 @@ public sealed class AuditLogTests : IDisposable
         using (var json = new Utf8JsonWriter(line))
         {
             json.WriteStartObject();
-            AuditedRequest.Write(json, txn, AuditLevel.Request, AuditLineLimits.Authorized);
+            AuditedRequest.Write(json, SubjectOf(txn), AuditLevel.Request, AuditLineLimits.Authorized);
             json.WriteEndObject();
         }
 
@@ -136,7 +139,7 @@ public sealed class AuditLogTests : IDisposable
         {
             json.WriteStartObject();
             var revert = new Protocol.History.RevertRequest { Revision = 7, DryRun = dryRun };
-            AuditedRequest.Write(json, revert, AuditLevel.Metadata, AuditLineLimits.Authorized);
+            AuditedRequest.Write(json, SubjectOf(revert), AuditLevel.Metadata, AuditLineLimits.Authorized);
             json.WriteEndObject();
         }
         Assert.Equal(expected, Encoding.UTF8.GetString(line.ToArray()));

@@ -89,7 +89,7 @@ public sealed class RevokedAccessTests
     {
         await using var store = await StartAsync("--enable-pprof");
         using var http = new HttpClient();
-        foreach (var path in DebugPages.Guarded.Append(DebugPages.Variables))
+        foreach (var path in new DebugPages(new(), null!).Routes.Select(route => route.Path))
         foreach (
             var (caller, expected) in new[]
             {

@@ -168,7 +168,7 @@ public sealed class RequestStepTests
         var request = Proposed();
         request.Enter(RequestSteps.Reading);
         var turn = new TaskCompletionSource<int>();
-        var waiting = request.TakeTurnAsync<int>(new(turn.Task));
+        var waiting = request.RecordWaitAsync<int>(new(turn.Task));
         Assert.Equal(RequestSteps.Turn, request.Step);
         turn.SetResult(3);
         Assert.Equal(3, await waiting);
@@ -244,7 +244,12 @@ public sealed class RequestStepTests
         var message = new PutRequest { Key = ByteString.CopyFromUtf8("/pieces") }.ToByteArray();
         var first = new Piece(message.AsMemory(0, 3), null);
         var last = new Piece(message.AsMemory(3), first);
-        var request = new RunningRequests().Enter("/etcdserverpb.KV/Put", Client.Anonymous, At(0));
+        var request = new RunningRequests().Enter(
+            "/etcdserverpb.KV/Put",
+            Client.Anonymous,
+            At(0),
+            RequestKey.OfFirstField
+        );
         request.Take(new(first, 0, last, last.Memory.Length));
         Assert.Equal("/pieces", request.Key);
     }
@@ -286,14 +291,24 @@ public sealed class RequestStepTests
     /// <summary>A put that came at once, and was handed to the loop at once.</summary>
     static RunningRequest Proposed()
     {
-        var request = new RunningRequests().Enter("/etcdserverpb.KV/Put", Client.Anonymous, At(0));
+        var request = new RunningRequests().Enter(
+            "/etcdserverpb.KV/Put",
+            Client.Anonymous,
+            At(0),
+            RequestKey.OfFirstField
+        );
         request.Enter(RequestSteps.Leader, At(0));
         return request;
     }
 
     static RunningRequest Request(string path, IMessage message)
     {
-        var request = new RunningRequests().Enter(path, Client.Anonymous, At(0));
+        var request = new RunningRequests().Enter(
+            path,
+            Client.Anonymous,
+            At(0),
+            MethodRows.Table.Find(path)!.SlowLogKey
+        );
         request.Take(new(message.ToByteArray()));
         return request;
     }

@@ -72,7 +72,7 @@ public sealed class LoopWatchdogTests
         {
             var http = new DefaultHttpContext { Request = { Method = "GET", Path = "/livez" } };
             http.RequestServices = new System.ComponentModel.Design.ServiceContainer();
-            await checks.TryServeAsync(http);
+            await checks.LivezAsync(http);
             return http.Response.StatusCode;
         }
     }

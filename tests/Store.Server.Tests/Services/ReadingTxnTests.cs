@@ -40,8 +40,8 @@ public sealed class ReadingTxnTests
         await using var cluster = await StartAsync(0, spare: 1);
         await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0]), TimeProvider.System);
         var flow = new FlowController(new(), MemoryBudget.Default, 1 << 20, TimeProvider.System);
-        var service = new KvService(member.Options, member.Identity, member.Loop, flow);
-        var caller = new RpcCall(new DefaultHttpContext());
+        var service = new KvService(ClientApi.OptionsOf(member.Options), member.Identity, member.Loop, flow);
+        var caller = new RpcCall(new DefaultHttpContext(), MethodRows.Table.Find("/etcdserverpb.KV/Txn")!);
         Assert.False((await service.PutAsync(new() { Key = Key, Value = Key }, caller)).Failed);
 
         var before = member.Engine.RowsRead;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Grpc.Core;
 using Xunit;
 
@@ -19,7 +18,7 @@ public class RequestKindTests
     [InlineData("Auth/UserAdd", false, "AuthUserAdd")]
     public void Times_of_requests_stand_under_etcds_names(string method, bool onlyRead, string type)
     {
-        GrpcMetrics.Of("/etcdserverpb." + method)!.End(Stopwatch.GetTimestamp(), StatusCode.OK, onlyRead);
+        MethodRows.Table.Find("/etcdserverpb." + method)!.Metrics!.Ended(TimeSpan.Zero, StatusCode.OK, onlyRead);
         Assert.NotEqual(0, TrafficMetrics.RequestSeconds.Of(("type", type), ("success", "true")).Count);
     }
 }

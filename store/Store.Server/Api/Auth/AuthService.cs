@@ -11,7 +11,7 @@ namespace Store.Server;
 /// etcdserverpb.Auth. Changes go through the log, and passwords only as hashes: in clear they live for
 /// the one request and stand nowhere else. What is only looked up is answered from a confirmed view.
 /// </summary>
-sealed class AuthService(
+sealed partial class AuthService(
     MemberIdentity identity,
     INode loop,
     ITokens tokens,
@@ -32,45 +32,19 @@ sealed class AuthService(
 
     readonly TokenBucket refusals = TokenBucket.ForLogLines(TimeProvider.System);
 
-    public IEnumerable<UnaryMethod> Methods =>
-        [
-            UnaryMethod.Of("Auth", "AuthEnable", AuthEnableRequest.Parser, EnableAsync),
-            UnaryMethod.Of("Auth", "AuthDisable", AuthDisableRequest.Parser, DisableAsync),
-            UnaryMethod.Of("Auth", "AuthStatus", AuthStatusRequest.Parser, StatusAsync),
-            UnaryMethod.Of("Auth", "Authenticate", AuthenticateRequest.Parser, AuthenticateAsync),
-            UnaryMethod.Of("Auth", "UserAdd", AuthUserAddRequest.Parser, AddUserAsync),
-            UnaryMethod.Of("Auth", "UserGet", AuthUserGetRequest.Parser, GetUserAsync),
-            UnaryMethod.Of("Auth", "UserList", AuthUserListRequest.Parser, ListUsersAsync),
-            UnaryMethod.Of("Auth", "UserDelete", AuthUserDeleteRequest.Parser, DeleteUserAsync),
-            UnaryMethod.Of("Auth", "UserChangePassword", AuthUserChangePasswordRequest.Parser, ChangePasswordAsync),
-            UnaryMethod.Of("Auth", "UserGrantRole", AuthUserGrantRoleRequest.Parser, GrantRoleAsync),
-            UnaryMethod.Of("Auth", "UserRevokeRole", AuthUserRevokeRoleRequest.Parser, RevokeRoleAsync),
-            UnaryMethod.Of("Auth", "RoleAdd", AuthRoleAddRequest.Parser, AddRoleAsync),
-            UnaryMethod.Of("Auth", "RoleGet", AuthRoleGetRequest.Parser, GetRoleAsync),
-            UnaryMethod.Of("Auth", "RoleList", AuthRoleListRequest.Parser, ListRolesAsync),
-            UnaryMethod.Of("Auth", "RoleDelete", AuthRoleDeleteRequest.Parser, DeleteRoleAsync),
-            UnaryMethod.Of("Auth", "RoleGrantPermission", AuthRoleGrantPermissionRequest.Parser, GrantPermissionAsync),
-            UnaryMethod.Of(
-                "Auth",
-                "RoleRevokePermission",
-                AuthRoleRevokePermissionRequest.Parser,
-                RevokePermissionAsync
-            ),
-        ];
-
-    ValueTask<RpcResult> EnableAsync(AuthEnableRequest request, RpcCall call) =>
+    public ValueTask<RpcResult> EnableAsync(AuthEnableRequest request, RpcCall call) =>
         peers.WhyNotGuarded is { } why
-            ? new(RpcResult.Refuse("authentication is not turned on: " + why))
+            ? new(RpcResult.Unknown("authentication is not turned on: " + why))
             : ProposeAsync<AuthEnableResponse>(new() { AuthEnable = request }, call, r => r.Header);
 
-    ValueTask<RpcResult> DisableAsync(AuthDisableRequest request, RpcCall call) =>
+    public ValueTask<RpcResult> DisableAsync(AuthDisableRequest request, RpcCall call) =>
         isRequired
             ? new(
-                RpcResult.Refuse($"authentication cannot be disabled: this member runs with --{AuthRequirement.Flag}")
+                RpcResult.Unknown($"authentication cannot be disabled: this member runs with --{AuthRequirement.Flag}")
             )
             : ProposeAsync<AuthDisableResponse>(new() { AuthDisable = request }, call, r => r.Header);
 
-    async ValueTask<RpcResult> StatusAsync(AuthStatusRequest request, RpcCall call) =>
+    public async ValueTask<RpcResult> StatusAsync(AuthStatusRequest request, RpcCall call) =>
         await ReadAsync(call, view => RpcResult.Of(
                 new AuthStatusResponse
                 {
@@ -84,10 +58,8 @@ sealed class AuthService(
     /// AuthNotEnabled, AuthFailed, NoPasswordUser. The hash is checked outside the log, so it may be an old one by the
     /// time the token is granted: then the login begins anew, as in etcd.
     /// </summary>
-    async ValueTask<RpcResult> AuthenticateAsync(AuthenticateRequest request, RpcCall call)
+    public async ValueTask<RpcResult> AuthenticateAsync(AuthenticateRequest request, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
         while (true)
@@ -98,7 +70,7 @@ sealed class AuthService(
             if (await CheckPasswordAsync(auth, request, call) is not StoreError.None and var wrong)
             {
                 if (refusals.TryAcquire(out var suppressed))
-                    Log.LoginRefused(
+                    LoginRefused(
                         logger,
                         AuditLineLimits.Unauthorized.Shorten(request.Name),
                         StatusMapping.ToStatus(wrong).Detail,
@@ -124,10 +96,8 @@ sealed class AuthService(
             : StoreError.AuthFailed;
     }
 
-    async ValueTask<RpcResult> AddUserAsync(AuthUserAddRequest request, RpcCall call)
+    public async ValueTask<RpcResult> AddUserAsync(AuthUserAddRequest request, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         if (RequestValidation.CheckName(request.Name) is not StoreError.None and var unfit)
             return unfit;
         var user = new UserPassword { Name = request.Name, NoPassword = request.Options?.NoPassword ?? false };
@@ -142,10 +112,8 @@ sealed class AuthService(
     }
 
     /// <summary>A client may bring the hash itself, in base64, as etcd allows.</summary>
-    async ValueTask<RpcResult> ChangePasswordAsync(AuthUserChangePasswordRequest request, RpcCall call)
+    public async ValueTask<RpcResult> ChangePasswordAsync(AuthUserChangePasswordRequest request, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         var user = new UserPassword { Name = request.Name };
         if (request.Password.Length > 0)
         {
@@ -168,14 +136,14 @@ sealed class AuthService(
         );
     }
 
-    async ValueTask<RpcResult> GetUserAsync(AuthUserGetRequest request, RpcCall call) =>
+    public async ValueTask<RpcResult> GetUserAsync(AuthUserGetRequest request, RpcCall call) =>
         await ReadAsync(call, view =>
             view.Auth.Users.TryGetValue(request.Name, out var user)
                 ? RpcResult.Of(new AuthUserGetResponse { Header = Header(view), Roles = { user.Roles } })
                 : StoreError.UserNotFound
         );
 
-    async ValueTask<RpcResult> ListUsersAsync(AuthUserListRequest request, RpcCall call) =>
+    public async ValueTask<RpcResult> ListUsersAsync(AuthUserListRequest request, RpcCall call) =>
         await ReadAsync(call, view =>
             RpcResult.Of(
                 new AuthUserListResponse
@@ -186,14 +154,11 @@ sealed class AuthService(
             )
         );
 
-    ValueTask<RpcResult> DeleteUserAsync(AuthUserDeleteRequest request, RpcCall call) =>
+    public ValueTask<RpcResult> DeleteUserAsync(AuthUserDeleteRequest request, RpcCall call) =>
         ProposeAsync<AuthUserDeleteResponse>(new() { UserDelete = request }, call, r => r.Header);
 
-    /// <summary>
-    /// The role of backup agents is made when somebody first gets it: by a command of its own, which members of earlier
-    /// versions know, too.
-    /// </summary>
-    async ValueTask<RpcResult> GrantRoleAsync(AuthUserGrantRoleRequest request, RpcCall call)
+    /// <summary>Creates the role of backup agents when it is first granted.</summary>
+    public async ValueTask<RpcResult> GrantRoleAsync(AuthUserGrantRoleRequest request, RpcCall call)
     {
         var answer = await GrantAsync();
         if (answer.Error != StoreError.RoleNotFound || request.Role != AuthView.Backup)
@@ -210,15 +175,15 @@ sealed class AuthService(
             );
     }
 
-    ValueTask<RpcResult> RevokeRoleAsync(AuthUserRevokeRoleRequest request, RpcCall call) =>
+    public ValueTask<RpcResult> RevokeRoleAsync(AuthUserRevokeRoleRequest request, RpcCall call) =>
         ProposeAsync<AuthUserRevokeRoleResponse>(new() { UserRevokeRole = request }, call, r => r.Header);
 
-    ValueTask<RpcResult> AddRoleAsync(AuthRoleAddRequest request, RpcCall call) =>
+    public ValueTask<RpcResult> AddRoleAsync(AuthRoleAddRequest request, RpcCall call) =>
         RequestValidation.CheckName(request.Name) is not StoreError.None and var unfit
             ? new(unfit)
             : GrowAsync<AuthRoleAddResponse>(0, new() { RoleAdd = request }, call, r => r.Header);
 
-    async ValueTask<RpcResult> GetRoleAsync(AuthRoleGetRequest request, RpcCall call) =>
+    public async ValueTask<RpcResult> GetRoleAsync(AuthRoleGetRequest request, RpcCall call) =>
         await ReadAsync(call, view =>
             view.Auth.Roles.TryGetValue(request.Role, out var role)
                 ? RpcResult.Of(
@@ -236,7 +201,7 @@ sealed class AuthService(
                 : StoreError.RoleNotFound
         );
 
-    async ValueTask<RpcResult> ListRolesAsync(AuthRoleListRequest request, RpcCall call) =>
+    public async ValueTask<RpcResult> ListRolesAsync(AuthRoleListRequest request, RpcCall call) =>
         await ReadAsync(call, view =>
             RpcResult.Of(
                 new AuthRoleListResponse
@@ -247,10 +212,10 @@ sealed class AuthService(
             )
         );
 
-    ValueTask<RpcResult> DeleteRoleAsync(AuthRoleDeleteRequest request, RpcCall call) =>
+    public ValueTask<RpcResult> DeleteRoleAsync(AuthRoleDeleteRequest request, RpcCall call) =>
         ProposeAsync<AuthRoleDeleteResponse>(new() { RoleDelete = request }, call, r => r.Header);
 
-    ValueTask<RpcResult> GrantPermissionAsync(AuthRoleGrantPermissionRequest request, RpcCall call) =>
+    public ValueTask<RpcResult> GrantPermissionAsync(AuthRoleGrantPermissionRequest request, RpcCall call) =>
         GrowAsync<AuthRoleGrantPermissionResponse>(
             loop.View.Auth.Roles.GetValueOrDefault(request.Name)?.Bytes ?? 0,
             new() { RoleGrantPermission = request },
@@ -258,13 +223,11 @@ sealed class AuthService(
             r => r.Header
         );
 
-    ValueTask<RpcResult> RevokePermissionAsync(AuthRoleRevokePermissionRequest request, RpcCall call) =>
+    public ValueTask<RpcResult> RevokePermissionAsync(AuthRoleRevokePermissionRequest request, RpcCall call) =>
         ProposeAsync<AuthRoleRevokePermissionResponse>(new() { RoleRevokePermission = request }, call, r => r.Header);
 
     async ValueTask<RpcResult> ReadAsync(RpcCall call, Func<StateView, RpcResult> read)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
         return read(loop.View);
@@ -285,9 +248,9 @@ sealed class AuthService(
     {
         var added = command.CalculateSize();
         if (taken + added > EntryBytesMax)
-            return new(RpcResult.Refuse("one user or role may take 1 MiB: permit ranges instead of single keys"));
+            return new(RpcResult.Unknown("one user or role may take 1 MiB: permit ranges instead of single keys"));
         return loop.View.Auth.Bytes + added > BytesMax
-            ? new(RpcResult.Refuse("users and roles may take 32 MiB together: delete some of them first"))
+            ? new(RpcResult.Unknown("users and roles may take 32 MiB together: delete some of them first"))
             : ProposeAsync(command, call, headerOf);
     }
 
@@ -296,15 +259,13 @@ sealed class AuthService(
         RpcCall call,
         Func<TResponse, ResponseHeader> headerOf
     )
-        where TResponse : class, IMessage
-    {
-        if (loop.IsLearner)
-            return new(StoreError.NotSupportedForLearner);
-        return loop.ProposeAsync(command, call, identity, headerOf);
-    }
+        where TResponse : class, IMessage => loop.ProposeAsync(command, call, identity, headerOf);
 
     ResponseHeader Header(StateView view) => identity.Header(view.Revision, loop.Status);
 
     static Protocol.Authpb.Permission RootPermission =>
         new() { PermType = Protocol.Authpb.Permission.Types.Type.Readwrite, RangeEnd = ByteString.CopyFrom(0) };
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "invalid authentication was requested")]
+    static partial void LoginRefused(ILogger logger, string user, string error, int suppressed);
 }

@@ -45,7 +45,7 @@ sealed class PasswordHashing(int cost, FairLimiter limiter)
 
     async Task<T> TakeTurnAsync<T>(Func<T> work, RpcCall call)
     {
-        using var turn = await call.TakeTurnAsync(limiter, 1);
+        using var turn = await call.AcquireAsync(limiter, 1);
         return await Task.Run(work, CancellationToken.None);
     }
 }

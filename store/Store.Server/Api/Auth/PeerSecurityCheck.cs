@@ -3,9 +3,8 @@ using System.Net;
 namespace Store.Server;
 
 /// <summary>
-/// Who may speak on the peer port may write as root: members take each other's word for who has asked. So
-/// authentication is worth nothing where members do not prove who they are, by certificates, and others than this
-/// machine's own processes reach the port.
+/// Members trust the user names in each other's proposals, so any client of the peer port can write as root.
+/// Authentication therefore needs peer certificates, unless only local processes can reach that port.
 /// </summary>
 /// <remarks>
 /// 1. It is refused where somebody decides: when authentication is turned on (`etcdctl auth enable`), and when a member
@@ -18,13 +17,15 @@ namespace Store.Server;
 /// 4. A member that is alone lets nobody speak as a member (<see cref="PeerServer"/>), so it needs no certificates for
 /// that.
 /// </remarks>
-sealed class PeerSecurityCheck(ServerOptions options, INode loop)
+/// <param name="openUrl">A peer URL that accepts unauthenticated peers; null if there is none, or if that is
+/// allowed.</param>
+sealed class PeerSecurityCheck(Uri? openUrl, INode loop)
 {
     public const string Flag = "allow-open-peers";
 
     /// <summary>Null when members may be trusted; else what is wrong, and what to do.</summary>
     string? Problem =>
-        !options.AllowsOpenPeers && options.ListenPeerUrls.FirstOrDefault(IsOpen) is { } url
+        openUrl is { } url
             ? $"members do not have to prove who they are: whoever reaches {url.OriginalString.TrimEnd('/')}"
                 + " could write as root; give --peer-cert-file, --peer-key-file, --peer-trusted-ca-file and"
                 + " --peer-client-cert-auth to all members, or, where nobody else reaches their peer ports,"
@@ -40,10 +41,10 @@ sealed class PeerSecurityCheck(ServerOptions options, INode loop)
     /// <summary>What a member has to say when it serves with authentication on.</summary>
     public string? Warning => loop.View.Auth.Enabled ? WhyNotGuarded : null;
 
-    bool IsOpen(Uri url) =>
+    public static bool IsOpen(Uri url, bool requiresCertificate) =>
         !(
             UnixSockets.IsUnix(url)
             || url.Host == "localhost"
             || (IPAddress.TryParse(url.DnsSafeHost, out var address) && IPAddress.IsLoopback(address))
-        ) && (url.Scheme == "http" || !options.PeerTls.AsksForCertificate);
+        ) && (url.Scheme == "http" || !requiresCertificate);
 }

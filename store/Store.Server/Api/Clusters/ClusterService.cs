@@ -11,19 +11,8 @@ namespace Store.Server;
 /// changes and views become answers.</summary>
 sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityCheck peers)
 {
-    public IEnumerable<UnaryMethod> Methods =>
-        [
-            UnaryMethod.Of("Cluster", "MemberList", MemberListRequest.Parser, ListAsync),
-            UnaryMethod.Of("Cluster", "MemberAdd", MemberAddRequest.Parser, AddAsync),
-            UnaryMethod.Of("Cluster", "MemberRemove", MemberRemoveRequest.Parser, RemoveAsync),
-            UnaryMethod.Of("Cluster", "MemberUpdate", MemberUpdateRequest.Parser, UpdateAsync),
-            UnaryMethod.Of("Cluster", "MemberPromote", MemberPromoteRequest.Parser, PromoteAsync),
-        ];
-
-    async ValueTask<RpcResult> ListAsync(MemberListRequest request, RpcCall call)
+    public async ValueTask<RpcResult> ListAsync(MemberListRequest request, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         if (request.Linearizable && await loop.ReadIndexAsync(call) is not StoreError.None and var error)
             return error;
         var response = new MemberListResponse { Header = Header() };
@@ -31,12 +20,10 @@ sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityChe
         return RpcResult.Of(response);
     }
 
-    async ValueTask<RpcResult> AddAsync(MemberAddRequest request, RpcCall call)
+    public async ValueTask<RpcResult> AddAsync(MemberAddRequest request, RpcCall call)
     {
-        if (!MemberUrls.AreValid(request.PeerURLs))
-            return StoreError.MemberBadUrls;
         if (peers.WhyNotJoined is { } why)
-            return RpcResult.Refuse("the member is not added while authentication is on: " + why);
+            return RpcResult.Unknown("the member is not added while authentication is on: " + why);
         var member = new Member
         {
             ID = NewId(loop.View.Cluster).Value,
@@ -55,7 +42,7 @@ sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityChe
         return RpcResult.Of(response);
     }
 
-    async ValueTask<RpcResult> RemoveAsync(MemberRemoveRequest request, RpcCall call)
+    public async ValueTask<RpcResult> RemoveAsync(MemberRemoveRequest request, RpcCall call)
     {
         var error = await ChangeAsync(ConfigChangeKind.Remove, new() { ID = request.ID }, call);
         if (error != StoreError.None)
@@ -65,7 +52,7 @@ sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityChe
         return RpcResult.Of(response);
     }
 
-    async ValueTask<RpcResult> UpdateAsync(MemberUpdateRequest request, RpcCall call)
+    public async ValueTask<RpcResult> UpdateAsync(MemberUpdateRequest request, RpcCall call)
     {
         if (!MemberUrls.AreValid(request.PeerURLs))
             return StoreError.MemberBadUrls;
@@ -83,7 +70,7 @@ sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityChe
         return RpcResult.Of(response);
     }
 
-    async ValueTask<RpcResult> PromoteAsync(MemberPromoteRequest request, RpcCall call)
+    public async ValueTask<RpcResult> PromoteAsync(MemberPromoteRequest request, RpcCall call)
     {
         var error = await ChangeAsync(ConfigChangeKind.Promote, new() { ID = request.ID }, call);
         if (error != StoreError.None)
@@ -99,8 +86,6 @@ sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityChe
 
     async ValueTask<StoreError> ChangeAsync(ConfigChangeKind kind, Member member, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         var reply = await loop.ChangeMembershipAsync(kind, new MemberChange { Member = member }, call.Aborted);
         return reply.Error != StoreError.None ? reply.Error : reply.Result?.Error ?? StoreError.None;
     }

@@ -1,7 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Hosting;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.V3electionpb;
@@ -11,103 +9,52 @@ namespace Store.Server;
 
 /// <summary>The stream of the Election service: the leader now, whatever it proclaims, and whoever comes after
 /// it.</summary>
-sealed class ElectionObservers(
-    LockQueue line,
-    AccessControl access,
-    INode loop,
-    MemberIdentity identity,
-    LeaderLossMonitor leaderLoss,
-    IHostApplicationLifetime lifetime,
-    FlowController flow
-) : Election.ElectionBase
+sealed class ElectionObservers(LockQueue line, INode loop, MemberIdentity identity, FlowController flow)
 {
-    public override async Task Observe(
-        LeaderRequest request,
-        IServerStreamWriter<LeaderResponse> responseStream,
-        ServerCallContext context
-    )
+    public async Task ObserveAsync(LeaderRequest request, IServerStreamWriter<LeaderResponse> responses, RpcCall call)
     {
-        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime);
-        var http = context.GetHttpContext();
-        var authorization = client.Authorization;
-        try
+        while (true)
         {
-            while (true)
-            {
-                using var watch = await TellLeaderAsync(
-                    request.Name,
-                    http,
-                    authorization,
-                    responseStream,
-                    client.Ended
-                );
-                // None after all (compaction overtook us): look again.
-                if (watch is not null)
-                    await FollowAsync(watch, http, authorization, responseStream, client.Ended);
-            }
-        }
-        catch (OperationCanceledException) when (client.Ended.IsCancellationRequested)
-        {
-            throw StatusMapping.ToException(
-                context.CancellationToken.IsCancellationRequested
-                    ? StoreError.RequestCanceled
-                    : client.WhyEnded ?? StoreError.RequestCanceled
-            );
+            using var watch = await SendLeaderAsync(request.Name, call);
+            // Null means that the events were compacted: read the queue again.
+            if (watch is not null)
+                await FollowAsync(watch, call);
         }
     }
 
-    /// <summary>Tells who leads, or else who leads next. What that proclaims is not held afterwards: it may be large,
-    /// and nothing may happen for days.</summary>
-    /// <returns>What happens to the leader's key from then on.</returns>
-    async Task<InternalWatch?> TellLeaderAsync(
-        ByteString name,
-        HttpContext http,
-        StreamAuthorization authorization,
-        IServerStreamWriter<LeaderResponse> responses,
-        CancellationToken cancellationToken
-    )
+    /// <summary>Sends the current leader, or waits for the next one. Its value is released afterwards, because it may
+    /// be large and the stream may be idle for days.</summary>
+    /// <returns>The later changes of the leader's key.</returns>
+    async Task<InternalWatch?> SendLeaderAsync(ByteString name, RpcCall call)
     {
         long seen;
-        var found = await line.FirstAsync(name, new(http));
+        var found = await line.FirstAsync(name, call);
         try
         {
             if (found.Message is not TxnResponse response)
-                throw new RpcException(LockQueue.Refuse(found).Status);
-            // The transaction was let in, and does not tell by which users and roles.
-            var bearer = await access.AdmitToStreamAsync(http, RequiredAccess.Of(LockQueue.First(name).RequestRange));
-            if (bearer.Error != StoreError.None)
-                throw new RpcException(LockQueue.Refuse(bearer.Error).Status);
-            AuditedCall.Of(http)?.LetIn();
+                throw new RpcException(found.AsUnknown().Status);
             seen = response.Header.Revision;
             if (response.Responses[0].ResponseRange.Kvs is [var first])
-                return await TellLeaderAsync(first, seen, authorization, responses, cancellationToken);
+                return await SendAndWatchAsync(first, seen, call);
         }
         finally
         {
             found.Release();
         }
-        if (await NextAsync(name, seen + 1, cancellationToken) is not { } put)
+        if (await NextAsync(name, seen + 1, call.Aborted) is not { } put)
             return null;
-        using var held = await HoldAsync(put, http, cancellationToken);
-        var next = KeyValue.Parser.ParseFrom(put.KeyValue.Span);
-        return await TellLeaderAsync(next, seen, authorization, responses, cancellationToken);
+        using var held = await ReserveAsync(put, call);
+        return await SendAndWatchAsync(KeyValue.Parser.ParseFrom(put.KeyValue.Span), seen, call);
     }
 
-    async Task<InternalWatch> TellLeaderAsync(
-        KeyValue leader,
-        long seen,
-        StreamAuthorization authorization,
-        IServerStreamWriter<LeaderResponse> responses,
-        CancellationToken cancellationToken
-    )
+    async Task<InternalWatch> SendAndWatchAsync(KeyValue leader, long seen, RpcCall call)
     {
-        authorization.Require();
         seen = Math.Max(seen, leader.ModRevision);
-        await SendAsync(leader, seen, responses, cancellationToken);
+        await SendAsync(leader, seen, call);
         return line.WatchKey(leader.Key, seen + 1);
     }
 
-    /// <summary>Waits for somebody to stand in the empty line.</summary>
+    /// <summary>Waits for the first candidate in an empty queue.</summary>
     async Task<StoredEvent?> NextAsync(ByteString name, long start, CancellationToken cancellationToken)
     {
         using var watch = line.WatchLine(name, start);
@@ -120,48 +67,32 @@ sealed class ElectionObservers(
         return null;
     }
 
-    /// <summary>Tells what the leader proclaims, until its key is gone.</summary>
-    async Task FollowAsync(
-        InternalWatch watch,
-        HttpContext http,
-        StreamAuthorization authorization,
-        IServerStreamWriter<LeaderResponse> responses,
-        CancellationToken cancellationToken
-    )
+    /// <summary>Sends the values that the leader proclaims, until its key is deleted.</summary>
+    async Task FollowAsync(InternalWatch watch, RpcCall call)
     {
-        while (await watch.NextAsync(cancellationToken) is { } events)
+        while (await watch.NextAsync(call.Aborted) is { } events)
         {
-            authorization.Require();
             foreach (var change in events)
             {
                 if (change.IsDelete)
                     return;
-                using var held = await HoldAsync(change, http, cancellationToken);
+                using var held = await ReserveAsync(change, call);
                 var proclaimed = KeyValue.Parser.ParseFrom(change.KeyValue.Span);
-                await SendAsync(proclaimed, proclaimed.ModRevision, responses, cancellationToken);
+                await SendAsync(proclaimed, proclaimed.ModRevision, call);
             }
         }
     }
 
-    /// <summary>Twice: there are the message, and what lies there for the client. News of a leader is short, and waits
-    /// for nobody's memory.</summary>
-    ValueTask<FairLimiter.Permit> HoldAsync(
-        StoredEvent change,
-        HttpContext http,
-        CancellationToken cancellationToken
-    ) =>
+    /// <summary>A large value is in memory twice: as the message, and in the response buffer.</summary>
+    ValueTask<FairLimiter.Permit> ReserveAsync(StoredEvent change, RpcCall call) =>
         change.KeyValue.Length <= WatchOutput.SmallEventBytes
             ? default
-            : flow.Bytes.Events.For(http).AcquireAsync(cancellationToken, 2L * change.KeyValue.Length);
+            : call.AcquireAsync(flow.Bytes.Events, 2L * change.KeyValue.Length);
 
-    Task SendAsync(
-        KeyValue leader,
-        long revision,
-        IServerStreamWriter<LeaderResponse> responses,
-        CancellationToken cancellationToken
-    )
+    Task SendAsync(KeyValue leader, long revision, RpcCall call)
     {
+        call.Stream!.ThrowIfRevoked();
         var response = new LeaderResponse { Header = identity.Header(new(revision), loop.Status), Kv = leader };
-        return flow.SendTimeout.SendAsync(responses.WriteAsync(response, cancellationToken));
+        return flow.SendTimeout.SendAsync(call.Stream.WriteAsync(response, call.Aborted));
     }
 }

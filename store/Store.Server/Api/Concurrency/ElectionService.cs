@@ -9,19 +9,12 @@ sealed class ElectionService(LockQueue line)
 {
     const string NotLeader = "election: not leader";
 
-    static RpcResult LeaderMissing => RpcResult.Refuse("\"leader\" field must be provided");
-
-    public IEnumerable<UnaryMethod> Methods =>
-        [
-            UnaryMethod.At("/v3electionpb.Election/Campaign", CampaignRequest.Parser, CampaignAsync),
-            UnaryMethod.At("/v3electionpb.Election/Proclaim", ProclaimRequest.Parser, ProclaimAsync),
-            UnaryMethod.At("/v3electionpb.Election/Leader", LeaderRequest.Parser, LeaderAsync),
-            UnaryMethod.At("/v3electionpb.Election/Resign", ResignRequest.Parser, ResignAsync),
-        ];
+    public static RpcResult RequireLeader(LeaderKey? leader) =>
+        leader is null ? RpcResult.Unknown("\"leader\" field must be provided") : default;
 
     /// <summary>Answers once elected. Who campaigns again with its lease keeps its place, and proclaims the new
     /// value.</summary>
-    async ValueTask<RpcResult> CampaignAsync(CampaignRequest request, RpcCall call)
+    public async ValueTask<RpcResult> CampaignAsync(CampaignRequest request, RpcCall call)
     {
         var (lease, noLease) = await line.LeaseAsync(request.Lease, call);
         if (noLease is { } refused)
@@ -74,31 +67,28 @@ sealed class ElectionService(LockQueue line)
         return RpcResult.Of(new CampaignResponse { Header = entered.Header, Leader = leader });
     }
 
-    async ValueTask<RpcResult> ProclaimAsync(ProclaimRequest request, RpcCall call)
+    public async ValueTask<RpcResult> ProclaimAsync(ProclaimRequest request, RpcCall call)
     {
-        if (request.Leader is not { } leader)
-            return LeaderMissing;
+        var leader = request.Leader;
         var (lease, noLease) = await line.LeaseAsync(leader.Lease, call);
         return noLease ?? await ProclaimAsync(new(leader) { Lease = lease }, request.Value, call);
     }
 
-    async ValueTask<RpcResult> LeaderAsync(LeaderRequest request, RpcCall call)
+    public async ValueTask<RpcResult> LeaderAsync(LeaderRequest request, RpcCall call)
     {
         var found = await line.FirstAsync(request.Name, call);
         if (found.Message is not Protocol.Etcdserverpb.TxnResponse response)
-            return LockQueue.Refuse(found);
+            return found.AsUnknown();
         if (response.Responses[0].ResponseRange.Kvs is [var first])
-            return found.As(new LeaderResponse { Header = response.Header, Kv = first });
+            return found.With(new LeaderResponse { Header = response.Header, Kv = first });
         found.Release();
-        return RpcResult.Refuse("election: no leader");
+        return RpcResult.Unknown("election: no leader");
     }
 
     /// <summary>Resigning twice, or from what somebody else now holds, is no error, as in etcd.</summary>
-    async ValueTask<RpcResult> ResignAsync(ResignRequest request, RpcCall call)
+    public async ValueTask<RpcResult> ResignAsync(ResignRequest request, RpcCall call)
     {
-        if (request.Leader is not { } leader)
-            return LeaderMissing;
-        var (response, refusal) = await LeaveAsync(leader, call);
+        var (response, refusal) = await LeaveAsync(request.Leader, call);
         return response is null ? refusal!.Value : RpcResult.Of(new ResignResponse { Header = response.Header });
     }
 
@@ -115,7 +105,7 @@ sealed class ElectionService(LockQueue line)
             return refusal!.Value;
         return response.Succeeded
             ? RpcResult.Of(new ProclaimResponse { Header = response.Header })
-            : RpcResult.Refuse(NotLeader);
+            : RpcResult.Unknown(NotLeader);
     }
 
     Task<Step<Protocol.Etcdserverpb.TxnResponse>> LeaveAsync(LeaderKey leader, RpcCall call) =>

@@ -30,10 +30,6 @@ sealed class LockQueue(
     /// <summary>Of a lease granted because the caller has brought none; nobody renews it, as in etcd.</summary>
     const long LeaseSeconds = 60;
 
-    /// <summary>Every error of these services has this shape in etcd: the text alone, code Unknown.</summary>
-    public static RpcResult Refuse(RpcResult answer) =>
-        answer.Refused ? answer : RpcResult.Refuse(StatusMapping.ToStatus(answer.Error).Detail);
-
     public static ByteString Prefix(ByteString name) => ByteString.CopyFrom([.. name.Span, (byte)'/']);
 
     /// <summary>The lease in hexadecimal, negative ones with a sign, as Go prints them.</summary>
@@ -99,19 +95,17 @@ sealed class LockQueue(
     /// <summary>A transaction that has found who stands in front. It may hold memory for that, until it is
     /// released.</summary>
     public ValueTask<RpcResult> FirstAsync(ByteString name, RpcCall call) =>
-        PassAsync(new() { Success = { First(name) } }, call);
+        RunStepAsync(new() { Success = { First(name) } }, call);
 
     /// <summary>The lease itself, or a new one for 0.</summary>
     public async Task<(long Lease, RpcResult? Refusal)> LeaseAsync(long lease, RpcCall call)
     {
         if (lease != 0)
             return (lease, null);
-        using var turn = await TakeTurnAsync(call, call.Aborted);
+        using var turn = await AcquireAsync(call, call.Aborted);
         var request = new LeaseGrantRequest { TTL = LeaseSeconds };
-        var answer = await access.PassAsync(call.Http, new(RequiredAccess.GrantLease), signed =>
-            leases.GrantAsync(request, signed)
-        );
-        return answer.Message is LeaseGrantResponse granted ? (granted.ID, null) : (0, Refuse(answer));
+        var answer = await access.RunAsync(call, RequiredAccess.GrantLease, () => leases.GrantAsync(request, call));
+        return answer.Message is LeaseGrantResponse granted ? (granted.ID, null) : (0, answer.AsUnknown());
     }
 
     /// <summary>
@@ -137,13 +131,13 @@ sealed class LockQueue(
             if (response is null)
                 return new(null, refusal);
             if (response.Responses[1].ResponseRange.Kvs is not [var own] || own.CreateRevision != revision)
-                return new(null, RpcResult.Refuse(gone));
+                return new(null, RpcResult.Unknown(gone));
             if (response.Responses[0].ResponseRange.Kvs is not [var before])
                 return new(response.Header, null);
-            call.Request?.Enter(RequestSteps.Clients);
+            call.Trace?.Enter(RequestSteps.Clients);
             if (await DeletedAsync(before.Key, key, response.Header.Revision + 1, call) is { } denied)
                 return new(null, denied);
-            call.Request?.Enter(RequestSteps.Working);
+            call.Trace?.Enter(RequestSteps.Working);
         }
     }
 
@@ -166,7 +160,7 @@ sealed class LockQueue(
         );
         var bearer = await access.AdmitAsync(call.Http, required);
         if (bearer.Error != StoreError.None)
-            return Refuse(bearer.Error);
+            return call.Method.Denial(bearer.Error);
         using var authorization = access.Streams.Open();
         authorization.Grant(bearer);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, authorization.Revoked);
@@ -183,36 +177,34 @@ sealed class LockQueue(
             !authorization.IsValid
             && await access.AdmitAsync(call.Http, required) is { Error: not StoreError.None } denied
         )
-            return Refuse(denied.Error);
+            return call.Method.Denial(denied.Error);
         return null;
     }
 
     async Task<Step<TxnResponse>> RunAsync(TxnRequest request, RpcCall call)
     {
-        var answer = await PassAsync(request, call);
+        var answer = await RunStepAsync(request, call);
         answer.Release();
-        return answer.Message is TxnResponse response ? new(response, null) : new(null, Refuse(answer));
+        return answer.Message is TxnResponse response ? new(response, null) : new(null, answer.AsUnknown());
     }
 
     /// <summary>Each step is a transaction of the caller's own, with the caller's permissions, as in etcd: watches
     /// follow only what a step has read.</summary>
-    async ValueTask<RpcResult> PassAsync(TxnRequest request, RpcCall call)
+    async ValueTask<RpcResult> RunStepAsync(TxnRequest request, RpcCall call)
     {
         // Whoever gives up still has to leave the line.
         var leaves = request.Success is [{ RequestDeleteRange: not null }];
-        using var turn = await TakeTurnAsync(call, leaves ? CancellationToken.None : call.Aborted);
-        var guard = new Guard(RequiredAccess.Of(request), Reads: RequestValidation.IsReadOnly(request));
-        return await access.PassAsync(call.Http, guard, signed => kv.TxnAsync(request, signed));
+        using var turn = await AcquireAsync(call, leaves ? CancellationToken.None : call.Aborted);
+        return await access.RunAsync(call, RequiredAccess.Of(request), () =>
+            kv.ValidateTxn(request) is { Failed: true } invalid ? new(invalid) : kv.TxnAsync(request, call)
+        );
     }
 
-    /// <summary>For calls that have none. Without a leader nobody works, as of other requests.</summary>
-    ValueTask<FairLimiter.Permit> TakeTurnAsync(RpcCall call, CancellationToken cancellationToken)
-    {
-        if (!loop.HasLeader || !UnaryMethod.MayWait(call.Http.Request.Path.Value!))
-            return default;
-        var turn = flow.Requests.AcquireAsync(call.Client, 1, cancellationToken);
-        return call.Request?.TakeTurnAsync(turn) ?? turn;
-    }
+    /// <summary>A long-running call holds no permit, so each of its steps takes one, as a request would.</summary>
+    ValueTask<FairLimiter.Permit> AcquireAsync(RpcCall call, CancellationToken cancellationToken) =>
+        loop.HasLeader && call.Method.Flow == FlowClass.LongRunning
+            ? call.AcquireAsync(flow.Requests, 1, cancellationToken)
+            : default;
 
     static RangeRequest InLine(ByteString name, RangeRequest.Types.SortOrder order) =>
         new()

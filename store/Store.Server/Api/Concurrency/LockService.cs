@@ -7,13 +7,7 @@ namespace Store.Server;
 /// lease. Holders that act outside the store need the key's create revision as a fence.</summary>
 sealed class LockService(LockQueue line)
 {
-    public IEnumerable<UnaryMethod> Methods =>
-        [
-            UnaryMethod.At("/v3lockpb.Lock/Lock", LockRequest.Parser, LockAsync),
-            UnaryMethod.At("/v3lockpb.Lock/Unlock", UnlockRequest.Parser, UnlockAsync),
-        ];
-
-    async ValueTask<RpcResult> LockAsync(LockRequest request, RpcCall call)
+    public async ValueTask<RpcResult> LockAsync(LockRequest request, RpcCall call)
     {
         var (lease, noLease) = await line.LeaseAsync(request.Lease, call);
         if (noLease is { } refused)
@@ -53,7 +47,7 @@ sealed class LockService(LockQueue line)
         }
     }
 
-    async ValueTask<RpcResult> UnlockAsync(UnlockRequest request, RpcCall call)
+    public async ValueTask<RpcResult> UnlockAsync(UnlockRequest request, RpcCall call)
     {
         var (response, refusal) = await line.DoAsync(call, LockQueue.Delete(request.Key));
         return response is null ? refusal!.Value : RpcResult.Of(new UnlockResponse { Header = response.Header });

@@ -43,22 +43,11 @@ sealed class HealthChecks
 
     sealed record Check(string Name, Func<CancellationToken, ValueTask<string?>> ProblemAsync);
 
-    /// <summary>True when the path was one of these.</summary>
-    public async ValueTask<bool> TryServeAsync(HttpContext http)
-    {
-        var path = http.Request.Path.Value!;
-        if (path == "/health")
-            await HealthAsync(http);
-        else if (path == "/livez" || path.StartsWith("/livez/", StringComparison.Ordinal))
-            await ProbeAsync(http, "/livez", "livez", live);
-        else if (path == "/readyz" || path.StartsWith("/readyz/", StringComparison.Ordinal))
-            await ProbeAsync(http, "/readyz", "readyz", ready);
-        else
-            return false;
-        return true;
-    }
+    public Task LivezAsync(HttpContext http) => ProbeAsync(http, "/livez", "livez", live);
 
-    async Task HealthAsync(HttpContext http)
+    public Task ReadyzAsync(HttpContext http) => ProbeAsync(http, "/readyz", "readyz", ready);
+
+    public async Task HealthAsync(HttpContext http)
     {
         if (!await PlainResponse.AcceptGetAsync(http))
             return;
@@ -135,7 +124,7 @@ sealed class HealthChecks
         Check[] chosen = [.. checks.Where(c => single.Length == 0 ? !excluded.Contains(c.Name) : c.Name == single)];
         if (single.Length > 0 && chosen.Length == 0)
         {
-            await UnknownRequests.RefusePathAsync(http);
+            await PlainResponse.NotFoundAsync(http);
             return;
         }
 

@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using Grpc.Core;
-using Microsoft.Extensions.Hosting;
 using Store.Protocol.GrpcHealth;
 using ServingStatus = Store.Protocol.GrpcHealth.HealthCheckResponse.Types.ServingStatus;
 
@@ -11,53 +10,36 @@ namespace Store.Server;
 /// member serves unless its state is known to be wrong; one without a leader still answers serializable reads, so its
 /// clients must not be sent away.
 /// </summary>
-sealed class HealthService(INode loop, IHostApplicationLifetime lifetime, TimeProvider time) : Health.HealthBase
+/// <param name="services">The names of the services that can be checked.</param>
+sealed class HealthService(INode loop, IEnumerable<string> services, TimeProvider time)
 {
     static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
 
-    static readonly FrozenSet<string> Names = EtcdServices
-        .Descriptors.Select(service => service.FullName)
-        .Append("")
-        .ToFrozenSet(StringComparer.Ordinal);
+    readonly FrozenSet<string> names = services.Append("").ToFrozenSet(StringComparer.Ordinal);
 
-    public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
-        Names.Contains(request.Service)
-            ? Task.FromResult(new HealthCheckResponse { Status = Now })
-            : throw new RpcException(new(StatusCode.NotFound, "unknown service"));
+    public ValueTask<RpcResult> CheckAsync(HealthCheckRequest request, RpcCall call) =>
+        new(
+            names.Contains(request.Service)
+                ? RpcResult.Of(new HealthCheckResponse { Status = Now })
+                : new Status(StatusCode.NotFound, "unknown service")
+        );
 
     /// <summary>The status now and each other one; a service that is not known may come later, says the protocol, so
     /// its watcher is told and kept.</summary>
-    public override async Task Watch(
+    public async Task WatchAsync(
         HealthCheckRequest request,
         IServerStreamWriter<HealthCheckResponse> responseStream,
-        ServerCallContext context
+        RpcCall call
     )
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(
-            context.CancellationToken,
-            lifetime.ApplicationStopping
-        );
         using var timer = new PeriodicTimer(LookInterval, time);
-        var told = ServingStatus.Unknown;
-        try
+        var sent = ServingStatus.Unknown;
+        do
         {
-            do
-            {
-                var status = Names.Contains(request.Service) ? Now : ServingStatus.ServiceUnknown;
-                if (status == told)
-                    continue;
-                told = status;
-                await responseStream.WriteAsync(new() { Status = status }, ended.Token);
-            } while (await timer.WaitForNextTickAsync(ended.Token));
-        }
-        catch (OperationCanceledException) when (ended.IsCancellationRequested)
-        {
-            throw StatusMapping.ToException(
-                lifetime.ApplicationStopping.IsCancellationRequested
-                    ? State.StoreError.Stopped
-                    : State.StoreError.RequestCanceled
-            );
-        }
+            var status = names.Contains(request.Service) ? Now : ServingStatus.ServiceUnknown;
+            if (status != sent)
+                await responseStream.WriteAsync(new() { Status = sent = status }, call.Aborted);
+        } while (await timer.WaitForNextTickAsync(call.Aborted));
     }
 
     ServingStatus Now =>

@@ -29,7 +29,7 @@ sealed class BufferedRange : EncodedResponse
             SizeBytes += RangeEncoding.RowBytes(rows[i].Length);
     }
 
-    public override void Release()
+    public override void Dispose()
     {
         lease.Dispose();
         lease = default;
@@ -37,7 +37,7 @@ sealed class BufferedRange : EncodedResponse
 
     public override ValueTask WriteAsync(PipeWriter writer, SendTimeout sendTimeout)
     {
-        if (SizeBytes > RangeRowWriter.FlushBytes)
+        if (SizeBytes > FlushBytes)
             return WriteInPiecesAsync(writer, sendTimeout);
         var span = writer.GetSpan((int)SizeBytes);
         var at = RangeEncoding.WriteHeader(span, identity, result.Revision, raft);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
@@ -7,55 +8,50 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>etcdserverpb.KV: reads from the published view, writes through the log.</summary>
-sealed class KvService(ServerOptions options, MemberIdentity identity, INode loop, FlowController flow)
+sealed class KvService(ApiOptions options, MemberIdentity identity, INode loop, FlowController flow)
 {
     /// <summary>A range of at most so many rows does not ask for admission: it is small unless its values are
     /// huge.</summary>
     const long RowsWithoutAdmission = 100;
 
     /// <summary>An answer that takes no more memory is bounded by the number of requests alone.</summary>
-    const long SmallAnswerBytes = 128 << 10;
+    const long SmallResponseBytes = 128 << 10;
 
     /// <summary>To look at so few keys takes a millisecond at most.</summary>
     const long LooksAlwaysLight = 10_000;
+
+    /// <summary>The memory of a decoded comparison or operation, and of its response.</summary>
+    const int TxnPartBytes = 320;
+
+    /// <summary>This many parts are covered by what every call is charged.</summary>
+    const int FreeTxnParts = 8;
 
     static readonly TimeSpan CompactionPollInterval = TimeSpan.FromMilliseconds(10);
 
     readonly FairLimiter memory = flow.Bytes.Responses;
     readonly long deletedKeysMax = options.Memory.DeletedKeys;
 
-    public IEnumerable<UnaryMethod> Methods =>
-        [
-            UnaryMethod.Of("KV", "Range", RangeRequest.Parser, RangeAsync),
-            UnaryMethod.Of("KV", "Put", PutRequest.Parser, PutAsync),
-            UnaryMethod.Of("KV", "DeleteRange", DeleteRangeRequest.Parser, DeleteRangeAsync),
-            UnaryMethod.Of("KV", "Txn", TxnRequest.Parser, TxnAsync),
-            UnaryMethod.Of("KV", "Compact", CompactionRequest.Parser, CompactAsync),
-        ];
-
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RpcResult> RangeAsync(RangeRequest request, RpcCall call)
     {
         KvMetrics.Ranges.Add();
-        if (RequestValidation.CheckRange(request) is not StoreError.None and var invalid)
-            return invalid;
         if (await ReadyToReadAsync(request.Serializable, call) is not StoreError.None and var notReady)
             return notReady;
 
         var (rows, bytes) = Estimate(request);
         if (bytes > StreamedRange.MemoryBytes)
-            return await PinnedAsync(request, rows, call);
+            return await StreamRangeAsync(request, rows, call);
 
         FairLimiter.Permit lease = default;
         if (bytes > 0)
-            lease = await call.TakeMemoryAsync(memory, bytes);
+            lease = await call.AcquireAsync(memory, bytes);
         // Whoever writes the answer gives the lease back. Until there is an answer that falls to us, also when the read
         // throws: else it would be lost for ever.
         var answered = false;
         try
         {
-            using var turn = await TakeTurnToSearchAsync(request, call);
-            var result = loop.View.Range(request, Math.Max(SmallAnswerBytes, 4 * bytes));
+            using var turn = await AcquireScanAsync(request, call);
+            var result = loop.View.Range(request, Math.Max(SmallResponseBytes, 4 * bytes));
             if (result.Error == StoreError.None)
             {
                 answered = true;
@@ -70,19 +66,19 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
                 lease.Dispose();
         }
         // Its values are larger than most.
-        return await PinnedAsync(request, rows, call);
+        return await StreamRangeAsync(request, rows, call);
     }
 
     /// <summary>A large range is not collected: it is read while it is written.</summary>
     /// <param name="rows">Of those that are sorted or filtered, each is held meanwhile without its value.</param>
-    async ValueTask<RpcResult> PinnedAsync(RangeRequest request, long rows, RpcCall call)
+    async ValueTask<RpcResult> StreamRangeAsync(RangeRequest request, long rows, RpcCall call)
     {
-        var lease = await call.TakeMemoryAsync(memory, StreamedRange.MemoryBytesFor(request, rows));
+        var lease = await call.AcquireAsync(memory, StreamedRange.MemoryBytesFor(request, rows));
         PinnedView? view = null;
         var answered = false;
         try
         {
-            using var turn = await TakeTurnToSearchAsync(request, call);
+            using var turn = await AcquireScanAsync(request, call);
             view = flow.PinnedViews.Pin(loop, call.Http);
             // A response cannot end with an error status in the middle of its message.
             if (loop.Condition != StateCondition.Healthy)
@@ -107,16 +103,14 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
     /// For the largest of a million keys all of them are looked at, and perhaps read from the disk. Some such requests
     /// would leave no thread to others. Whoever has its turn waits for nothing else.
     /// </summary>
-    ValueTask<FairLimiter.Permit> TakeTurnToSearchAsync(RangeRequest request, RpcCall call) =>
+    ValueTask<FairLimiter.Permit> AcquireScanAsync(RangeRequest request, RpcCall call) =>
         RequestValidation.IsSearch(request) && loop.View.KeysOf(request) > LooksAlwaysLight
-            ? call.TakeTurnAsync(flow.Work.Scans, 1)
+            ? call.AcquireAsync(flow.Work.Scans)
             : default;
 
     public ValueTask<RpcResult> PutAsync(PutRequest request, RpcCall call)
     {
         KvMetrics.Puts.Add();
-        if (RequestValidation.CheckPut(request) is not StoreError.None and var invalid)
-            return new(invalid);
         if (loop.View.Crowded.KeysOf(request.Lease) >= deletedKeysMax)
             return new(StoreError.LeaseTooLarge);
         return ProposeWeighedAsync<PutResponse>(new() { Put = request }, call, static r => r.Header);
@@ -125,10 +119,20 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
     public ValueTask<RpcResult> DeleteRangeAsync(DeleteRangeRequest request, RpcCall call)
     {
         KvMetrics.Deletes.Add();
-        if (RequestValidation.CheckDeleteRange(request) is not StoreError.None and var invalid)
-            return new(invalid);
         return ProposeWeighedAsync<DeleteRangeResponse>(new() { DeleteRange = request }, call, static r => r.Header);
     }
+
+    /// <summary>Rejects a transaction with too many parts before it is decoded, and charges the others.</summary>
+    public StoreError LimitTxnParts(ReadOnlySequence<byte> request, RpcCall call)
+    {
+        var most = TxnOperationCount.Most(options.TxnOperationsMax);
+        var parts = TxnOperationCount.Count(request, most);
+        return parts > most ? StoreError.TooManyOperations
+            : parts > FreeTxnParts && !call.TryCharge(parts * TxnPartBytes) ? StoreError.TooManyRequests
+            : StoreError.None;
+    }
+
+    public RpcResult ValidateTxn(TxnRequest request) => RequestValidation.CheckTxn(request, options.TxnOperationsMax);
 
     /// <summary>
     /// A transaction that only reads needs no log. Nor does a compare-and-swap that is lost already: when the newest
@@ -140,26 +144,24 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
     public ValueTask<RpcResult> TxnAsync(TxnRequest request, RpcCall call)
     {
         KvMetrics.Txns.Add();
-        if (RequestValidation.CheckTxn(request, options.TxnOperationsMax) is not StoreError.None and var invalid)
-            return new(invalid);
         if (loop.View.Crowded.KeysOf(request) >= deletedKeysMax)
             return new(StoreError.LeaseTooLarge);
         var weight = loop.View.Weigh(request, memory.Budget);
         if (weight.Looks > CommandCost.LooksMax)
             return new(StoreError.TransactionTooLong);
-        return IsLight(weight) ? AnswerTxnAsync(request, call) : AnswerHeavyTxnAsync(weight, request, call);
+        return IsLight(weight) ? RunTxnAsync(request, call) : RunHeavyTxnAsync(weight, request, call);
     }
 
-    ValueTask<RpcResult> AnswerHeavyTxnAsync(CommandCost weight, TxnRequest request, RpcCall call) =>
-        AnswerHeavyAsync(weight, call, () => AnswerTxnAsync(request, call));
+    ValueTask<RpcResult> RunHeavyTxnAsync(CommandCost weight, TxnRequest request, RpcCall call) =>
+        RunHeavyAsync(weight, call, () => RunTxnAsync(request, call));
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    async ValueTask<RpcResult> AnswerTxnAsync(TxnRequest request, RpcCall call)
+    async ValueTask<RpcResult> RunTxnAsync(TxnRequest request, RpcCall call)
     {
         if (
             RequestValidation.IsReadOnly(request)
             || (
-                call.IsNobody
+                call.Credentials.IsNobody
                 && loop.View.Cluster is { IsFull: false, IsCorrupt: false }
                 && !loop.View.WouldWrite(request)
             )
@@ -177,12 +179,17 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
             }
         }
 
-        return await ProposeAsync<TxnResponse>(new() { Txn = request }, call, static r => r.Header);
+        return await loop.ProposeAsync<TxnResponse>(new() { Txn = request }, call, identity, static r => r.Header);
     }
 
     public async ValueTask<RpcResult> CompactAsync(CompactionRequest request, RpcCall call)
     {
-        var answer = await ProposeAsync<CompactionResponse>(new() { Compaction = request }, call, static r => r.Header);
+        var answer = await loop.ProposeAsync<CompactionResponse>(
+            new() { Compaction = request },
+            call,
+            identity,
+            static r => r.Header
+        );
         if (answer.Error != StoreError.None || !request.Physical)
             return answer;
         // `physical` asks for the space, too: the loop deletes in small pieces between its other work.
@@ -198,7 +205,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
 
     /// <summary>What needs little memory and time to be applied and answered need not ask for it.</summary>
     bool IsLight(CommandCost weight) =>
-        weight.AnswerCost <= Math.Min(SmallAnswerBytes, memory.Budget / 256)
+        weight.AnswerCost <= Math.Min(SmallResponseBytes, memory.Budget / 256)
         && weight.Deletions <= deletedKeysMax
         && weight.Looks <= LooksAlwaysLight;
 
@@ -211,7 +218,7 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
     {
         var weight = loop.View.Weigh(command, memory.Budget);
         return IsLight(weight)
-            ? ProposeAsync(command, call, headerOf)
+            ? loop.ProposeAsync(command, call, identity, headerOf)
             : ProposeHeavyAsync(weight, command, call, headerOf);
     }
 
@@ -222,17 +229,13 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
         Func<TResponse, ResponseHeader> headerOf
     )
         where TResponse : class, IMessage =>
-        AnswerHeavyAsync(weight, call, () => ProposeAsync(command, call, headerOf));
+        RunHeavyAsync(weight, call, () => loop.ProposeAsync(command, call, identity, headerOf));
 
     /// <summary>
     /// Refuses what this member could not hold. In the log it would be too late: every member has to apply what stands
     /// there, again at each start. What is let in holds the memory of its answer until that is on its way.
     /// </summary>
-    async ValueTask<RpcResult> AnswerHeavyAsync(
-        CommandCost weight,
-        RpcCall call,
-        Func<ValueTask<RpcResult>> answerAsync
-    )
+    async ValueTask<RpcResult> RunHeavyAsync(CommandCost weight, RpcCall call, Func<ValueTask<RpcResult>> run)
     {
         if (weight.AnswerCost > memory.Budget)
             return StoreError.AnswerTooLarge;
@@ -241,40 +244,20 @@ sealed class KvService(ServerOptions options, MemberIdentity identity, INode loo
         // Everybody's writes wait while keys are looked at. Who asks for as many looks as there may be has one such
         // transaction under way at a time.
         var looksCost = memory.Budget * weight.Looks / CommandCost.LooksMax;
-        return await call.WithMemoryAsync(memory, Math.Max(weight.AnswerCost, looksCost), answerAsync);
+        return await call.WithMemoryAsync(memory, Math.Max(weight.AnswerCost, looksCost), run);
     }
 
-    /// <summary>Sends the command through the log and completes the header of its answer.</summary>
-    ValueTask<RpcResult> ProposeAsync<TResponse>(
-        Command command,
-        RpcCall call,
-        Func<TResponse, ResponseHeader> headerOf
-    )
-        where TResponse : class, IMessage
-    {
-        if (loop.IsLearner)
-            return new(StoreError.NotSupportedForLearner);
-        call.Sign(command);
-        if (command.CalculateSize() > options.RequestBytesMax)
-            return new(StoreError.RequestTooLarge);
-        call.Request?.Enter(RequestSteps.Leader);
-        return loop.AnswerAsync(loop.ProposeAsync(command, call.Request), identity, headerOf);
-    }
-
-    /// <summary>Learners serve serializable ranges alone.</summary>
     async ValueTask<StoreError> ReadyToReadAsync(bool serializable, RpcCall call)
     {
         if (!serializable)
         {
-            if (loop.IsLearner)
-                return StoreError.NotSupportedForLearner;
-            call.Request?.Enter(RequestSteps.Leader);
+            call.Trace?.Enter(RequestSteps.Leader);
             if (await loop.ReadIndexAsync(CancellationToken.None) is not StoreError.None and var notReady)
                 return notReady;
         }
-        if (call.Request?.Memory is { } buffers && !await buffers.WaitForRoomAsync(options.RequestTimeout))
+        if (call.Connection?.Memory is { } buffers && !await buffers.WaitForRoomAsync(options.RequestTimeout))
             return StoreError.TooManyRequests;
-        call.Request?.Enter(RequestSteps.Reading);
+        call.Trace?.Enter(RequestSteps.Reading);
         return StoreError.None;
     }
 

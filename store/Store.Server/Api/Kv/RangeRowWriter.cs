@@ -4,10 +4,8 @@ namespace Store.Server;
 
 /// <summary>Rows on their way into a response's pipe, which wait for the client after each piece.</summary>
 /// <param name="pieceBytes">That lie there at most while the client does not read.</param>
-sealed class RangeRowWriter(PipeWriter writer, SendTimeout sendTimeout, int pieceBytes = RangeRowWriter.FlushBytes)
+sealed class RangeRowWriter(PipeWriter writer, SendTimeout sendTimeout, int pieceBytes = EncodedResponse.FlushBytes)
 {
-    public const int FlushBytes = 256 * 1024;
-
     /// <summary>A frame of HTTP/2.</summary>
     const int SpanBytes = 16 << 10;
 

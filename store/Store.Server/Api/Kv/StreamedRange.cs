@@ -54,7 +54,7 @@ sealed class StreamedRange : EncodedResponse
     public static long FoundBytes(RangeRequest request, long rows) =>
         request.SortOrder == SortOrder.None && request.SortTarget == SortTarget.Key ? 0 : FoundRowBytes * rows;
 
-    public override void Release()
+    public override void Dispose()
     {
         view.Dispose();
         lease.Dispose();

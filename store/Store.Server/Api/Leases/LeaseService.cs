@@ -1,44 +1,55 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
+using Grpc.Core;
 using Store.Protocol.Etcdserverpb;
-using Store.Protocol.Replicated;
 using Store.State;
 
 namespace Store.Server;
 
-/// <summary>etcdserverpb.Lease but for its stream: grants and revokes go through the log, the time left
+/// <summary>etcdserverpb.Lease: grants and revokes go through the log, the time left
 /// is the leader's to tell.</summary>
 sealed class LeaseService(MemberIdentity identity, INode loop, FairLimiter memory)
 {
     /// <summary>Keys or leases that the loop is asked about at a time: everybody's writes wait meanwhile.</summary>
-    public const int PageMax = 1_000;
+    const int PageMax = 1_000;
 
     /// <summary>Memory for what stands around a key or a lease in an answer.</summary>
     const long RowCost = 100;
-
-    public IEnumerable<UnaryMethod> Methods =>
-        [
-            UnaryMethod.Of("Lease", "LeaseGrant", LeaseGrantRequest.Parser, GrantAsync),
-            UnaryMethod.Of("Lease", "LeaseRevoke", LeaseRevokeRequest.Parser, RevokeAsync),
-            UnaryMethod.Of("Lease", "LeaseTimeToLive", LeaseTimeToLiveRequest.Parser, TimeToLiveAsync),
-            UnaryMethod.Of("Lease", "LeaseLeases", LeaseLeasesRequest.Parser, ListAsync),
-        ];
 
     public ValueTask<RpcResult> GrantAsync(LeaseGrantRequest request, RpcCall call)
     {
         // Chosen here and not at apply: every member must come to the same id.
         if (request.ID == 0)
             request.ID = NewId();
-        return ProposeAsync<LeaseGrantResponse>(new() { LeaseGrant = request }, call, static r => r.Header);
+        return loop.ProposeAsync<LeaseGrantResponse>(new() { LeaseGrant = request }, call, identity, static r =>
+            r.Header
+        );
     }
 
-    ValueTask<RpcResult> RevokeAsync(LeaseRevokeRequest request, RpcCall call) =>
-        ProposeAsync<LeaseRevokeResponse>(new() { LeaseRevoke = request }, call, static r => r.Header);
+    public ValueTask<RpcResult> RevokeAsync(LeaseRevokeRequest request, RpcCall call) =>
+        loop.ProposeAsync<LeaseRevokeResponse>(new() { LeaseRevoke = request }, call, identity, static r => r.Header);
 
-    async ValueTask<RpcResult> TimeToLiveAsync(LeaseTimeToLiveRequest request, RpcCall call)
+    /// <summary>Each request renews one lease. A lease that does not exist is reported with TTL 0.</summary>
+    public async Task KeepAliveAsync(
+        RequestStream<LeaseKeepAliveRequest> requests,
+        IServerStreamWriter<LeaseKeepAliveResponse> responses,
+        RpcCall call
+    )
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
+        while (await requests.MoveNext(call.Aborted))
+        {
+            // The header comes first: it must not show a revision at which the lease may have expired.
+            var response = new LeaseKeepAliveResponse { Header = Header(), ID = requests.Current.ID };
+            var renewal = await loop.RenewLeaseAsync(new(response.ID), call.Aborted);
+            if (renewal.Error is not (StoreError.None or StoreError.LeaseNotFound))
+                throw StatusMapping.ToException(renewal.Error);
+            response.TTL = renewal.Error == StoreError.None ? renewal.TtlSeconds : 0;
+            await responses.WriteAsync(response, call.Aborted);
+        }
+    }
+
+    public async ValueTask<RpcResult> TimeToLiveAsync(LeaseTimeToLiveRequest request, RpcCall call)
+    {
         var lease = await loop.LeaseTimeToLiveAsync(new(request.ID), call.Aborted);
         var response = new LeaseTimeToLiveResponse { Header = Header(), ID = request.ID };
         switch (lease.Error)
@@ -77,7 +88,7 @@ sealed class LeaseService(MemberIdentity identity, INode loop, FairLimiter memor
         while (true)
         {
             var page = await loop.ReadLeasesAsync(leases => leases.Find(id)?.KeysBehind(last.Span, PageMax) ?? []);
-            // The door has asked about the keys that were there before.
+            // Keys may have been attached since the pipeline checked the permission.
             if (call.CheckRead(loop.View.Auth, page) is not StoreError.None and var denied)
                 return denied;
             response.Keys.Add(page.Select(key => UnsafeByteOperations.UnsafeWrap(key)));
@@ -90,10 +101,8 @@ sealed class LeaseService(MemberIdentity identity, INode loop, FairLimiter memor
 
     /// <summary>As this member knows them. etcd sorts them by expiry at the leader; elsewhere nobody knows that, and
     /// they come by id.</summary>
-    async ValueTask<RpcResult> ListAsync(LeaseLeasesRequest request, RpcCall call)
+    public async ValueTask<RpcResult> ListAsync(LeaseLeasesRequest request, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         var cost = loop.View.LeaseCount * RowCost;
         if (cost > memory.Budget)
             return StoreError.AnswerTooLarge;
@@ -126,18 +135,6 @@ sealed class LeaseService(MemberIdentity identity, INode loop, FairLimiter memor
             cancellationToken.ThrowIfCancellationRequested();
         }
         return [.. ids.Zip(left).OrderBy(lease => lease.Second).Select(lease => lease.First)];
-    }
-
-    ValueTask<RpcResult> ProposeAsync<TResponse>(
-        Command command,
-        RpcCall call,
-        Func<TResponse, ResponseHeader> headerOf
-    )
-        where TResponse : class, IMessage
-    {
-        if (loop.IsLearner)
-            return new(StoreError.NotSupportedForLearner);
-        return loop.ProposeAsync(command, call, identity, headerOf);
     }
 
     ResponseHeader Header() => identity.Header(loop.View.Revision, loop.Status);

@@ -11,7 +11,7 @@ namespace Store.Server;
 /// <param name="lastWrite">When something was last written to the log.</param>
 /// <param name="giveBack">Has the engine give back what deleted rows take.</param>
 sealed class MaintenanceService(
-    ServerOptions options,
+    ApiOptions options,
     MemberIdentity identity,
     INode loop,
     Func<StoreSize> size,
@@ -21,19 +21,8 @@ sealed class MaintenanceService(
     FlowController flow
 )
 {
-    public IEnumerable<UnaryMethod> Methods =>
-        [
-            UnaryMethod.Of("Maintenance", "Status", StatusRequest.Parser, StatusAsync),
-            UnaryMethod.Of("Maintenance", "Alarm", AlarmRequest.Parser, AlarmAsync),
-            UnaryMethod.Of("Maintenance", "Defragment", DefragmentRequest.Parser, DefragmentAsync),
-            UnaryMethod.Of("Maintenance", "Hash", HashRequest.Parser, HashAsync),
-            UnaryMethod.Of("Maintenance", "HashKV", HashKVRequest.Parser, HashKvAsync),
-            UnaryMethod.Of("Maintenance", "MoveLeader", MoveLeaderRequest.Parser, MoveLeaderAsync),
-            UnaryMethod.Of("Maintenance", "Downgrade", DowngradeRequest.Parser, DowngradeAsync),
-        ];
-
     /// <summary>Answers without a quorum, and on learners.</summary>
-    ValueTask<RpcResult> StatusAsync(StatusRequest request, RpcCall call)
+    public ValueTask<RpcResult> StatusAsync(StatusRequest request, RpcCall call)
     {
         var (view, raft, bytes) = (loop.View, loop.Status, size());
         var response = new StatusResponse
@@ -78,10 +67,8 @@ sealed class MaintenanceService(
         $"{(alarm.MemberID == 0 ? "" : $"memberID:{alarm.MemberID} ")}alarm:{alarm.Alarm.ToString().ToUpperInvariant()}"
         + " ";
 
-    async ValueTask<RpcResult> AlarmAsync(AlarmRequest request, RpcCall call)
+    public async ValueTask<RpcResult> AlarmAsync(AlarmRequest request, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         if (request.Action == AlarmRequest.Types.AlarmAction.Get)
         {
             if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
@@ -104,7 +91,7 @@ sealed class MaintenanceService(
     /// The engine gives space back by itself, some time after a compaction. This asks for it now, and stops nobody
     /// meanwhile.
     /// </summary>
-    async ValueTask<RpcResult> DefragmentAsync(DefragmentRequest request, RpcCall call)
+    public async ValueTask<RpcResult> DefragmentAsync(DefragmentRequest request, RpcCall call)
     {
         var started = Stopwatch.GetTimestamp();
         MaintenanceMetrics.DefragsRunning.Set(1);
@@ -120,10 +107,8 @@ sealed class MaintenanceService(
         return RpcResult.Of(new DefragmentResponse { Header = Header(loop.View, loop.Status) });
     }
 
-    async ValueTask<RpcResult> HashAsync(HashRequest request, RpcCall call)
+    public async ValueTask<RpcResult> HashAsync(HashRequest request, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         var started = Stopwatch.GetTimestamp();
         var (view, raft) = (loop.View, loop.Status);
         var hash = await SumAsync(view, default, call);
@@ -133,10 +118,8 @@ sealed class MaintenanceService(
             : RpcResult.Of(new HashResponse { Header = Header(view, raft), Hash = hash.Hash });
     }
 
-    async ValueTask<RpcResult> HashKvAsync(HashKVRequest request, RpcCall call)
+    public async ValueTask<RpcResult> HashKvAsync(HashKVRequest request, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         var started = Stopwatch.GetTimestamp();
         var (view, raft) = (loop.View, loop.Status);
         var hash = await (hashes.Find(new(request.Revision)) ?? SumAsync(view, new(request.Revision), call));
@@ -157,15 +140,13 @@ sealed class MaintenanceService(
     /// <summary>It walks every row: not on the connection's turn, and only while the caller waits.</summary>
     async Task<HashResult> SumAsync(StateView view, Revision revision, RpcCall call)
     {
-        using var turn = await call.TakeTurnAsync(flow.Work.Hashes, 1);
+        using var turn = await call.AcquireAsync(flow.Work.Hashes, 1);
         var gone = call.Aborted;
         return await Task.Run(() => view.HashKvUnlessGone(revision, () => gone.IsCancellationRequested), gone);
     }
 
-    async ValueTask<RpcResult> MoveLeaderAsync(MoveLeaderRequest request, RpcCall call)
+    public async ValueTask<RpcResult> MoveLeaderAsync(MoveLeaderRequest request, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         var raft = loop.Status;
         if (raft.Role != RaftRole.Leader)
             return StoreError.NotLeader;
@@ -182,10 +163,8 @@ sealed class MaintenanceService(
 
     /// <summary>The response tells the cluster version as it was when the request was taken: "3.7", without the last
     /// number.</summary>
-    async ValueTask<RpcResult> DowngradeAsync(DowngradeRequest request, RpcCall call)
+    public async ValueTask<RpcResult> DowngradeAsync(DowngradeRequest request, RpcCall call)
     {
-        if (loop.IsLearner)
-            return StoreError.NotSupportedForLearner;
         if (!Enum.IsDefined(request.Action))
             return StoreError.UnknownMethod;
         var cancel = request.Action == DowngradeRequest.Types.DowngradeAction.Cancel;
@@ -204,8 +183,7 @@ sealed class MaintenanceService(
         if (request.Action != DowngradeRequest.Types.DowngradeAction.Validate)
         {
             var command = new Command { Downgrade = new() { Version = target } };
-            call.Sign(command);
-            var reply = await loop.ProposeAsync(command, call.Request);
+            var reply = await loop.ProposeAsync(command, call);
             if (reply.Error != StoreError.None)
                 return reply.Error;
             if (reply.Result!.Error != StoreError.None)

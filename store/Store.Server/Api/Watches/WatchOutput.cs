@@ -30,10 +30,10 @@ sealed class WatchOutput(
     /// <summary>The events of one turn take memory as well if they are more than this together.</summary>
     public const int SmallPieceBytes = 2 * SmallEventBytes;
 
-    static readonly GrpcMetrics? Messages = GrpcMetrics.Of("/etcdserverpb.Watch/Watch");
-
     readonly WatchFrames frames = new(identity);
     FairLimiter.Permit held;
+
+    public GrpcMetrics? Metrics { get; init; }
 
     /// <summary>There is memory for any event.</summary>
     public bool HoldsMemory { get; private set; }
@@ -64,7 +64,7 @@ sealed class WatchOutput(
         {
             if (answers[i].Kind != WatchAnswerKind.Events)
             {
-                Messages?.Sent();
+                Metrics?.Sent();
                 frames.WriteNotice(answers[i], raft);
             }
             else if (answers[i].MayFragment && !await WriteFragmentsAsync(answers[i], raft, cancellationToken))
@@ -133,7 +133,7 @@ sealed class WatchOutput(
         var bytes = 0L;
         for (var i = fragment.First; i < end; i++)
             bytes += WatchFrames.EventFieldBytes(events[i], answer.WithPrevious);
-        Messages?.Sent();
+        Metrics?.Sent();
         WatchMetrics.Events.Add(fragment.Count);
         frames.WriteEventsStart(answer.WatchId, answer.Revision, raft, fragment.More, bytes);
         for (var i = fragment.First; i < end; i++)

@@ -1,55 +1,49 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Hosting;
 using Store.Protocol.Etcdserverpb;
 using Store.State;
 
 namespace Store.Server;
 
 /// <summary>etcd's Watch service.</summary>
-public sealed class WatchService(
+sealed class WatchService(
     WatchFeed feed,
     INode loop,
-    AccessControl access,
     MemberIdentity identity,
-    ServerOptions options,
-    LeaderLossMonitor leaderLoss,
-    IHostApplicationLifetime lifetime,
+    ApiOptions options,
     TimeProvider time,
     FlowController flow
-) : Watch.WatchBase
+)
 {
     /// <param name="responseStream">Unused: answers go to the response's body as bytes that were encoded once for all
     /// watchers.</param>
-    public override async Task Watch(
-        IAsyncStreamReader<WatchRequest> requestStream,
+    public async Task WatchAsync(
+        RequestStream<WatchRequest> requests,
         IServerStreamWriter<WatchResponse> responseStream,
-        ServerCallContext context
+        RpcCall call
     )
     {
-        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime);
-        var http = context.GetHttpContext();
+        var (http, stream) = (call.Http, call.Stream!);
         using var session = new WatchSession(
             feed,
-            OutputOf(http),
+            OutputOf(call),
             time,
             options.WatchProgressInterval,
             WatchLimits.Default with
             {
                 MatchBytesMax = options.Memory.Responses,
             },
-            () => client.Authorization.IsValid
+            () => stream.IsAuthorized
         )
         {
             Turns = flow.Requests.For(http),
             TurnsOnDisk = flow.Work.PastEvents.For(http),
             Room = new(ConnectionMemory.Of(http)),
         };
-        var receiving = ReceiveAsync(session, requestStream, context, client);
+        var receiving = ReceiveAsync(session, requests, stream);
         try
         {
-            await session.RunAsync(client.Ended);
+            await session.RunAsync(call.Aborted);
         }
         catch (SendTimeoutException)
         {
@@ -60,70 +54,52 @@ public sealed class WatchService(
         {
             // A write was cut short: why is told below.
         }
-        await client.EndAsync();
+        await stream.EndAsync();
         await receiving;
-        if (client.WhyEnded is { } why)
-            throw StatusMapping.ToException(why);
+        if (stream.EndReason is { } reason)
+            throw StatusMapping.ToException(reason == StoreError.RequestCanceled ? StoreError.WatchCanceled : reason);
     }
 
-    WatchOutput OutputOf(HttpContext http) =>
+    /// <summary>
+    /// Uses the range as the client sent it: "a" without an end is one key, and "a" to a zero byte is every key from
+    /// there on. GHSA-xg4h-6gfc-h4m8 confused the two.
+    /// </summary>
+    public static RequiredAccess? AccessOf(WatchRequest request) =>
+        request.CreateRequest is { } create
+            ? RequiredAccess.Read(create.Key.IsEmpty ? ByteString.CopyFrom(0) : create.Key, create.RangeEnd)
+            : null;
+
+    WatchOutput OutputOf(RpcCall call) =>
         new(
-            http.Response.BodyWriter,
+            call.Http.Response.BodyWriter,
             identity,
             () => loop.Status,
             options.MessageBytesMax,
-            flow.Bytes.Events.For(http),
+            flow.Bytes.Events.For(call.Http),
             flow.EventSendTimeout
-        );
-
-    /// <summary>
-    /// Asked with the range as the client sent it: "a" without an end is one key, "a" to a zero byte is all from there
-    /// on (GHSA-xg4h-6gfc-h4m8 took the one for the other). Whoever may not do it hears so in the answer to this
-    /// request; the stream goes on.
-    /// </summary>
-    async ValueTask<StoreError> WhyDeniedAsync(WatchRequest request, ServerCallContext context)
-    {
-        if (request.CreateRequest is not { } create)
-            return StoreError.None;
-        var error = await WhyDeniedAsync(create, context);
-        if (options.Audit is not null)
-            AuditedCall.Of(context.GetHttpContext())?.Begin(create, error);
-        return error;
-    }
-
-    async ValueTask<StoreError> WhyDeniedAsync(WatchCreateRequest create, ServerCallContext context)
-    {
-        var key = create.Key.IsEmpty ? ByteString.CopyFrom(0) : create.Key;
-        var required = RequiredAccess.Read(key, create.RangeEnd);
-        return (await access.AdmitToStreamAsync(context.GetHttpContext(), required)).Error;
-    }
+        )
+        {
+            Metrics = call.Method.Metrics,
+        };
 
     /// <summary>A client that has closed its side may go on listening; one that breaks the protocol ends the stream
     /// with what was wrong.</summary>
-    async Task ReceiveAsync(
-        WatchSession session,
-        IAsyncStreamReader<WatchRequest> requests,
-        ServerCallContext context,
-        StreamScope client
-    )
+    static async Task ReceiveAsync(WatchSession session, RequestStream<WatchRequest> requests, RpcStream stream)
     {
         try
         {
-            while (await requests.MoveNext(client.Ended))
-                await session.ReceiveAsync(
-                    requests.Current,
-                    await WhyDeniedAsync(requests.Current, context),
-                    client.Ended
-                );
+            // A denied watcher is reported in its response, and the stream continues.
+            while (await requests.ReadAsync(stream.Ended) is { } denial)
+                await session.ReceiveAsync(requests.Current, denial, stream.Ended);
         }
-        catch (Exception) when (client.Ended.IsCancellationRequested)
+        catch (Exception) when (stream.Ended.IsCancellationRequested)
         {
             // The stream has ended otherwise.
         }
         catch
         {
             WatchMetrics.StreamFailures.Of(("Type", "receive"), ("API", "watch")).Add();
-            await client.EndAsync();
+            await stream.EndAsync();
             throw;
         }
     }

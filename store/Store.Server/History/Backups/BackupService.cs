@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Microsoft.Extensions.Hosting;
 using Store.Protocol.Backup;
 using Store.State;
 using Store.Storage;
@@ -10,84 +9,60 @@ namespace Store.Server;
 
 /// <summary>
 /// The snapshot stream for the backup agent: linearizable, with what the agent has to know of the moment, and without
-/// the rows that it has already. Like <see cref="SnapshotStreams"/> it holds little in memory, and no writer waits for
+/// the rows that it has already. Like <see cref="SnapshotService"/> it holds little in memory, and no writer waits for
 /// it.
 /// </summary>
-public sealed class BackupService(
+sealed class BackupService(
     INode loop,
     MemberIdentity identity,
-    AccessControl access,
-    LeaderLossMonitor leaderLoss,
-    IHostApplicationLifetime lifetime,
     AgentPool agents,
     FlowController flow,
     TimeProvider time
-) : Backup.BackupBase
+)
 {
-    public override async Task Copy(
-        CopyRequest request,
-        IServerStreamWriter<CopyResponse> responseStream,
-        ServerCallContext context
-    )
+    public async Task CopyAsync(CopyRequest request, IServerStreamWriter<CopyResponse> responseStream, RpcCall call)
     {
-        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
-        await access.RequireAsync(context, RequiredAccess.BackUp);
-        try
-        {
-            if (await loop.ReadIndexAsync(client.Ended) is not StoreError.None and var notReady)
-                throw StatusMapping.ToException(notReady);
-            using var turn = await flow.Work.Snapshots.For(context.GetHttpContext()).AcquireAsync(client.Ended);
-            using var view = flow.PinnedViews.Pin(loop, context.GetHttpContext());
-            client.Authorization.Require();
-            var now = TimedRevision.After(view.Times.Last(view.View.Revision), view.View.Revision, loop.Clock);
-            var after = new Revision(request.AfterRevision);
-            var refused = Refusal(view.View, after);
-            if (refused != StoreError.None && !request.Whole)
-                throw StatusMapping.ToException(refused);
-            var buckets = EtcdBackend.Of(view, request.Whole ? Revision.None : after);
-            using var layout = await MeasureAsync(buckets, request.BytesPerSecond, client.Ended);
-            var hash = request.WithHash ? await Task.Run(view.HashKv, client.Ended) : default(uint?);
-            var head = Head(view, layout, now);
-            if (hash is { } known)
-                head.KvHash = known;
-            if (refused == StoreError.None)
-                head.AfterMark = view.MarkOf(after);
-            await responseStream.WriteAsync(new() { Head = head }, client.Ended);
-            await SnapshotStreams.SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, _) =>
-                flow.SnapshotSendTimeout.SendAsync(responseStream.WriteAsync(Response(blob), client.Ended))
-            );
-        }
-        catch (OperationCanceledException) when (client.Ended.IsCancellationRequested)
-        {
-            throw StatusMapping.ToException(
-                context.CancellationToken.IsCancellationRequested
-                    ? StoreError.RequestCanceled
-                    : client.WhyEnded ?? StoreError.RequestCanceled
-            );
-        }
+        if (await loop.ReadIndexAsync(call.Aborted) is not StoreError.None and var notReady)
+            throw StatusMapping.ToException(notReady);
+        using var turn = await call.AcquireAsync(flow.Work.Snapshots);
+        using var view = flow.PinnedViews.Pin(loop, call.Http);
+        call.Stream!.ThrowIfRevoked();
+        var now = TimedRevision.After(view.Times.Last(view.View.Revision), view.View.Revision, loop.Clock);
+        var after = new Revision(request.AfterRevision);
+        var refused = Refusal(view.View, after);
+        if (refused != StoreError.None && !request.Whole)
+            throw StatusMapping.ToException(refused);
+        var buckets = EtcdBackend.Of(view, request.Whole ? Revision.None : after);
+        using var layout = await MeasureAsync(buckets, request.BytesPerSecond, call.Aborted);
+        var hash = request.WithHash ? await Task.Run(view.HashKv, call.Aborted) : default(uint?);
+        var head = Head(view, layout, now);
+        if (hash is { } known)
+            head.KvHash = known;
+        if (refused == StoreError.None)
+            head.AfterMark = view.MarkOf(after);
+        await responseStream.WriteAsync(new() { Head = head }, call.Aborted);
+        await SnapshotService.SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, _) =>
+            flow.SnapshotSendTimeout.SendAsync(responseStream.WriteAsync(Response(blob), call.Aborted))
+        );
     }
 
-    public override async Task<RoleResponse> Role(RoleRequest request, ServerCallContext context)
-    {
-        await access.RequireAsync(context, RequiredAccess.Authenticated);
-        return new() { Name = AuthView.Backup };
-    }
+    public ValueTask<RpcResult> RoleAsync(RoleRequest request, RpcCall call) =>
+        new(RpcResult.Of(new RoleResponse { Name = AuthView.Backup }));
 
-    public override async Task<ClusterResponse> Cluster(ClusterRequest request, ServerCallContext context)
-    {
-        await access.RequireAsync(context, RequiredAccess.BackUp);
-        return new() { ClusterId = identity.ClusterId, Incarnation = loop.View.Cluster.Incarnation };
-    }
+    public ValueTask<RpcResult> ClusterAsync(ClusterRequest request, RpcCall call) =>
+        new(
+            RpcResult.Of(
+                new ClusterResponse { ClusterId = identity.ClusterId, Incarnation = loop.View.Cluster.Incarnation }
+            )
+        );
 
-    public override async Task ServeQueries(
+    public async Task ServeQueriesAsync(
         IAsyncStreamReader<AgentResponse> requestStream,
         IServerStreamWriter<AgentQuery> responseStream,
-        ServerCallContext context
+        RpcCall call
     )
     {
-        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
-        await access.RequireAsync(context, RequiredAccess.BackUp);
-        await agents.HoldAsync(requestStream, responseStream, () => client.Authorization.IsValid, client.Ended);
+        await agents.HoldAsync(requestStream, responseStream, () => call.Stream!.IsAuthorized, call.Aborted);
     }
 
     /// <summary>Goes through everything: not on the connection's turn, and, where it is to take its time, on a thread
@@ -132,7 +107,7 @@ public sealed class BackupService(
             Revision = view.Revision.Value,
             CompactRevision = view.Compacted.Value,
             Mark = pinned.MarkOf(view.Revision),
-            SizeBytes = layout.SizeBytes + SnapshotStreams.HashBytes,
+            SizeBytes = layout.SizeBytes + SnapshotService.HashBytes,
             TimeMs = now.TimeMs,
             ClockEpoch = now.Epoch,
             ClockOffsetMs = now.OffsetMs,

@@ -7,22 +7,21 @@ namespace Store.Server;
 
 /// <content>What the backup agent beside this member tells: of the backups, and of moments before the last
 /// compaction.</content>
-public sealed partial class HistoryStreams
+sealed partial class HistoryStreams
 {
     /// <summary>Where this is still in the member's own history, all is.</summary>
     static readonly PointInTime Beginning = new() { Revision = Revision.Initial.Value };
 
     /// <summary>Whoever has lost the leader may need the backups: none is asked for.</summary>
-    public override async Task<BackupsResponse> Backups(BackupsRequest request, ServerCallContext context)
+    public async ValueTask<RpcResult> BackupsAsync(BackupsRequest request, RpcCall call)
     {
-        await access.RequireAsync(context, RequiredAccess.Authenticated);
-        var taker = await access.AdmitAsync(context.GetHttpContext(), RequiredAccess.BackUp);
-        var agent = agents.For(ClientConnection.Of(context.GetHttpContext()), mayReadData: false);
-        var told = await AskForBackupsAsync(agent, request, context.CancellationToken);
+        var taker = await access.AdmitAsync(call.Http, RequiredAccess.BackUp);
+        var agent = agents.For(call.Client, mayReadData: false);
+        var told = await AskForBackupsAsync(agent, request, call.Aborted);
         told.Header = identity.Header(loop.View.Revision, loop.Status);
         if (taker.Error != StoreError.None)
             Narrow(told);
-        return told;
+        return RpcResult.Of(told);
     }
 
     static async Task<BackupsResponse> AskForBackupsAsync(

@@ -11,13 +11,13 @@ namespace Store.Server;
 /// Restore and revert from backups. The members do not have the old values, so these go through the log: as
 /// transactions that compare each key that they write, and as one of them where it is not too much.
 /// </content>
-public sealed partial class HistoryStreams
+sealed partial class HistoryStreams
 {
     async Task RestoreFromBackupsAsync(
         HistoryContext read,
         RestoreRequest request,
         IServerStreamWriter<RestoreResponse> responseStream,
-        ServerCallContext context
+        RpcCall call
     )
     {
         await using var then = await ReadAsync(read, request.To, request.Key, request.RangeEnd);
@@ -38,7 +38,7 @@ public sealed partial class HistoryStreams
             request.DryRun,
             request.Raw
         );
-        await PutBackAsync(read, putBack, responseStream, context);
+        await PutBackAsync(read, putBack, responseStream, call);
     }
 
     /// <summary>Where a key was changed again since, it is kept.</summary>
@@ -46,7 +46,7 @@ public sealed partial class HistoryStreams
         HistoryContext read,
         RevertRequest request,
         IServerStreamWriter<RestoreResponse> responseStream,
-        ServerCallContext context
+        RpcCall call
     )
     {
         var before = new PointInTime { Revision = request.Revision - 1 };
@@ -99,7 +99,7 @@ public sealed partial class HistoryStreams
         pairs.RemoveAll(pair => pair is { Then: null, Now: null });
         if (!access.IsOff)
             foreach (var some in keys.Chunk(1_000))
-                await RequireAsync(some, request.DryRun, context);
+                await RequireAsync(some, request.DryRun, call);
         var restore = new Restore
         {
             ToRevision = before.Revision,
@@ -110,14 +110,14 @@ public sealed partial class HistoryStreams
         var putBack = new BackupRestorePlan(restore, pairs.ToAsyncEnumerable(), at!, request.DryRun, request.Raw);
         putBack.Totals.Kept = kept.Count;
         kept.ForEach(change => putBack.Kept.Add(change, change.Key.Length));
-        await PutBackAsync(read, putBack, responseStream, context);
+        await PutBackAsync(read, putBack, responseStream, call);
     }
 
     async Task PutBackAsync(
         HistoryContext read,
         BackupRestorePlan putBack,
         IServerStreamWriter<RestoreResponse> responseStream,
-        ServerCallContext context
+        RpcCall call
     )
     {
         var response = new RestoreResponse { Header = read.Header, To = putBack.To };
@@ -128,7 +128,7 @@ public sealed partial class HistoryStreams
             response.Kept.AddRange(putBack.Kept.First);
         }
         else
-            await WriteAsync(read, await CollectAsync(read, putBack, changes), response, responseStream, context);
+            await WriteAsync(read, await CollectAsync(read, putBack, changes), response, responseStream, call);
         response.Totals = putBack.Totals;
         await SendAsync(response, responseStream, read.Ended);
     }
@@ -168,35 +168,31 @@ public sealed partial class HistoryStreams
         List<Change> changes,
         RestoreResponse response,
         IServerStreamWriter<RestoreResponse> responseStream,
-        ServerCallContext context
+        RpcCall call
     )
     {
         try
         {
             foreach (var txn in BackupRestorePlan.Transactions(changes, options.RequestBytesMax))
             {
-                response.Header = await WriteAsync(read, txn, isFirst: response.Revisions.Count == 0, context);
+                response.Header = await WriteAsync(read, txn, isFirst: response.Revisions.Count == 0, call);
                 response.Revisions.Add(response.Header.Revision);
             }
         }
         // Whoever restores has to know what was written until then, to undo it.
-        catch when (response.Revisions.Count > 0 && !context.CancellationToken.IsCancellationRequested)
+        catch when (response.Revisions.Count > 0 && !call.Aborted.IsCancellationRequested)
         {
             await SendAsync(response, responseStream, CancellationToken.None);
             throw;
         }
     }
 
-    async Task<ResponseHeader> WriteAsync(HistoryContext read, TxnRequest txn, bool isFirst, ServerCallContext context)
+    async Task<ResponseHeader> WriteAsync(HistoryContext read, TxnRequest txn, bool isFirst, RpcCall call)
     {
-        var http = context.GetHttpContext();
-        var bearer = await access.AdmitAsync(http, RequiredAccess.Of(txn));
-        if (bearer.Error != StoreError.None)
-            throw StatusMapping.ToException(bearer.Error);
+        await access.RequireAsync(call, RequiredAccess.Of(txn));
         var command = new Command { Txn = txn };
-        new RpcCall(http, bearer.Credentials).Sign(command);
         read.Ended.ThrowIfCancellationRequested();
-        var reply = await loop.ProposeAsync(command);
+        var reply = await loop.ProposeAsync(command, call);
         if (reply.Error != StoreError.None)
             throw StatusMapping.ToException(reply.Error);
         var written = (TxnResponse)reply.Result!.Response!;

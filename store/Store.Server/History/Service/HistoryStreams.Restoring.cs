@@ -7,28 +7,18 @@ using Store.State;
 namespace Store.Server;
 
 /// <content>Restore and revert: a plan, and the one command that carries it out.</content>
-public sealed partial class HistoryStreams
+sealed partial class HistoryStreams
 {
     static readonly ByteString Everything = ByteString.CopyFrom(0);
 
-    public override Task Restore(
-        RestoreRequest request,
-        IServerStreamWriter<RestoreResponse> responseStream,
-        ServerCallContext context
-    )
+    public Task RestoreAsync(RestoreRequest request, IServerStreamWriter<RestoreResponse> responseStream, RpcCall call)
     {
-        if (request.Key.IsEmpty)
-            throw StatusMapping.ToException(StoreError.KeyNotProvided);
-        // Who may only read may look at a plan.
-        var required = request.DryRun
-            ? RequiredAccess.Read(request.Key, request.RangeEnd)
-            : RequiredAccess.Restore(request.Key, request.RangeEnd);
         responseStream = Shown(responseStream, request.Yaml, static r => r.Changes);
-        return AnswerAsync(context, required, YamlBytes(request.Yaml), async read =>
+        return AnswerAsync(call, YamlBytes(request.Yaml), async read =>
         {
             if (!read.TryFind(request.To, out var to))
             {
-                await RestoreFromBackupsAsync(read, request, responseStream, context);
+                await RestoreFromBackupsAsync(read, request, responseStream, call);
                 return;
             }
             read.RequireWritten(request.To, to);
@@ -42,27 +32,22 @@ public sealed partial class HistoryStreams
                 DeleteNew = request.DeleteNew,
             };
             var response = new RestoreResponse { Header = read.Header, To = to };
-            await RestoreAsync(read, restore, response, request.DryRun, request.Raw, responseStream, context);
+            await RestoreAsync(read, restore, response, request.DryRun, request.Raw, responseStream, call);
         });
     }
 
-    public override Task Revert(
-        RevertRequest request,
-        IServerStreamWriter<RestoreResponse> responseStream,
-        ServerCallContext context
-    )
+    public Task RevertAsync(RevertRequest request, IServerStreamWriter<RestoreResponse> responseStream, RpcCall call)
     {
         responseStream = Shown(responseStream, request.Yaml, static r => r.Changes);
-        // Which keys the revision has changed may be known to backups alone, and they take long to tell.
-        return AnswerAsync(context, RequiredAccess.ReadAnyKey, YamlBytes(request.Yaml), async read =>
+        return AnswerAsync(call, YamlBytes(request.Yaml), async read =>
         {
             _ = read.TryFind(new() { Revision = request.Revision }, out _);
             if (!read.TryFind(new() { Revision = request.Revision - 1 }, out var to))
             {
-                await RevertFromBackupsAsync(read, request, responseStream, context);
+                await RevertFromBackupsAsync(read, request, responseStream, call);
                 return;
             }
-            var (first, last) = await RequireKeysAsync(read, new(request.Revision), request.DryRun, context);
+            var (first, last) = await RequireKeysAsync(read, new(request.Revision), request.DryRun, call);
             var restore = new Restore
             {
                 Key = first ?? Everything,
@@ -73,7 +58,7 @@ public sealed partial class HistoryStreams
                 UndoneRevision = request.Revision,
             };
             var response = new RestoreResponse { Header = read.Header, To = to };
-            await RestoreAsync(read, restore, response, request.DryRun, request.Raw, responseStream, context);
+            await RestoreAsync(read, restore, response, request.DryRun, request.Raw, responseStream, call);
         });
     }
 
@@ -84,7 +69,7 @@ public sealed partial class HistoryStreams
         HistoryContext read,
         Revision revision,
         bool onlyReads,
-        ServerCallContext context
+        RpcCall call
     )
     {
         const int keysAtOnce = 1_000;
@@ -97,19 +82,19 @@ public sealed partial class HistoryStreams
             last = keys[^1];
             if (access.IsOff)
                 continue;
-            await RequireAsync(keys, onlyReads, context);
+            await RequireAsync(keys, onlyReads, call);
         }
         return (first, last);
     }
 
-    async Task RequireAsync(IEnumerable<ByteString> keys, bool onlyReads, ServerCallContext context)
+    async Task RequireAsync(IEnumerable<ByteString> keys, bool onlyReads, RpcCall call)
     {
         var wanted = keys.SelectMany(key =>
             (
                 onlyReads ? RequiredAccess.Read(key, ByteString.Empty) : RequiredAccess.Restore(key, ByteString.Empty)
             ).Keys
         );
-        await access.RequireAsync(context, new(AccessKind.Keys) { Keys = [.. wanted] });
+        await access.RequireAsync(call, new(AccessKind.Keys) { Keys = [.. wanted] });
     }
 
     async Task RestoreAsync(
@@ -119,7 +104,7 @@ public sealed partial class HistoryStreams
         bool isDryRun,
         bool isRaw,
         IServerStreamWriter<RestoreResponse> responseStream,
-        ServerCallContext context
+        RpcCall call
     )
     {
         var plan = read.History.Plan(restore);
@@ -137,7 +122,7 @@ public sealed partial class HistoryStreams
                 restore.PlannedRevision = read.View.Revision.Value;
             response.Totals = plan.Totals;
             if (plan.Totals is not { Recreated: 0, Changed: 0, Deleted: 0 })
-                await CarryOutAsync(plan, restore, response, isRaw, read, context);
+                await CarryOutAsync(plan, restore, response, isRaw, read, call);
         }
         await SendAsync(response, responseStream, read.Ended);
     }
@@ -151,7 +136,7 @@ public sealed partial class HistoryStreams
         RestoreResponse response,
         bool isRaw,
         HistoryContext read,
-        ServerCallContext context
+        RpcCall call
     )
     {
         if (plan.WritesObjects && !isRaw)
@@ -161,14 +146,10 @@ public sealed partial class HistoryStreams
         if (plan.Bytes > flow.Bytes.Responses.Budget || plan.Totals.Deleted > options.Memory.DeletedKeys)
             throw TooMuch(plan.Bytes);
         await read.Memory.HoldAsync(plan.Bytes, read.Ended);
-        var http = context.GetHttpContext();
-        var bearer = await access.AdmitAsync(http, RequiredAccess.Of(restore));
-        if (bearer.Error != StoreError.None)
-            throw StatusMapping.ToException(bearer.Error);
+        await access.RequireAsync(call, RequiredAccess.Of(restore));
         var command = new Command { Restore = restore };
-        new RpcCall(http, bearer.Credentials).Sign(command);
         read.Ended.ThrowIfCancellationRequested();
-        var reply = await loop.ProposeAsync(command);
+        var reply = await loop.ProposeAsync(command, call);
         if (reply.Error != StoreError.None)
             throw StatusMapping.ToException(reply.Error);
         var done = (RestoreResponse)reply.Result!.Response!;

@@ -1,23 +1,20 @@
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
-using Microsoft.Extensions.Hosting;
 using Store.Protocol.History;
 using Store.State;
 
 namespace Store.Server;
 
 /// <summary>Implements storecluster.history.HistoryService.</summary>
-public sealed partial class HistoryStreams(
+sealed partial class HistoryStreams(
     INode loop,
     AccessControl access,
     MemberIdentity identity,
-    ServerOptions options,
-    LeaderLossMonitor leaderLoss,
-    IHostApplicationLifetime lifetime,
+    ApiOptions options,
     FlowController flow,
     AgentPool agents
-) : HistoryService.HistoryServiceBase
+)
 {
     const int ChangesByDefault = 1_000,
         ChangesMax = 100_000;
@@ -28,10 +25,10 @@ public sealed partial class HistoryStreams(
     /// <summary>Of what is known of a change before it is read.</summary>
     const int FoundBytes = 64;
 
-    public override async Task<BoundsResponse> Bounds(BoundsRequest request, ServerCallContext context)
+    public async ValueTask<RpcResult> BoundsAsync(BoundsRequest request, RpcCall call)
     {
         var response = new BoundsResponse();
-        await AnswerAsync(context, RequiredAccess.Authenticated, 0, read =>
+        await AnswerAsync(call, 0, read =>
         {
             (response.Header, response.Oldest, response.Newest) = (
                 read.Header,
@@ -40,21 +37,17 @@ public sealed partial class HistoryStreams(
             );
             return Task.CompletedTask;
         });
-        return response;
+        return RpcResult.Of(response);
     }
 
-    public override Task Changes(
-        ChangesRequest request,
-        IServerStreamWriter<ChangesResponse> responseStream,
-        ServerCallContext context
-    )
+    public Task ChangesAsync(ChangesRequest request, IServerStreamWriter<ChangesResponse> responseStream, RpcCall call)
     {
         var limit = request.Limit is > 0 and < ChangesMax ? (int)request.Limit : ChangesMax;
         if (request.Limit == 0)
             limit = ChangesByDefault;
         responseStream = Shown(responseStream, request.Yaml, static r => r.Changes);
         var cost = limit * FoundBytes + YamlBytes(request.Yaml);
-        return AnswerAsync(context, ToRead(request.Key, request.RangeEnd), cost, async read =>
+        return AnswerAsync(call, cost, async read =>
         {
             var response = new ChangesResponse { Header = read.Header };
             var after = Revision.None;
@@ -92,14 +85,14 @@ public sealed partial class HistoryStreams(
             request.KeysOnly
         );
 
-    public override Task Difference(
+    public Task DifferenceAsync(
         DifferenceRequest request,
         IServerStreamWriter<DifferenceResponse> responseStream,
-        ServerCallContext context
+        RpcCall call
     )
     {
         var cost = PageBytes(request.RangeEnd) + YamlBytes(request.Yaml);
-        return AnswerAsync(context, ToRead(request.Key, request.RangeEnd), cost, async read =>
+        return AnswerAsync(call, cost, async read =>
         {
             if (!read.TryFind(request.From, out var from))
             {
@@ -122,7 +115,7 @@ public sealed partial class HistoryStreams(
                 await SendAsync(response, responseStream, read.Ended);
                 return;
             }
-            var writer = context.GetHttpContext().Response.BodyWriter;
+            var writer = call.Http.Response.BodyWriter;
             await new DifferenceWriter(writer, flow.SendTimeout, request.Yaml, read.Ended).SendAsync(
                 response,
                 read.History.Difference(request.Key, request.RangeEnd, start, end, request.KeysOnly)
@@ -150,16 +143,12 @@ public sealed partial class HistoryStreams(
         return totals;
     }
 
-    public override Task Content(
-        ContentRequest request,
-        IServerStreamWriter<ContentResponse> responseStream,
-        ServerCallContext context
-    )
+    public Task ContentAsync(ContentRequest request, IServerStreamWriter<ContentResponse> responseStream, RpcCall call)
     {
         if (request.Yaml)
             responseStream = new YamlResponseWriter<ContentResponse>(responseStream, static r => r.Kvs);
         var cost = PageBytes(request.RangeEnd) + YamlBytes(request.Yaml);
-        return AnswerAsync(context, ToRead(request.Key, request.RangeEnd), cost, async read =>
+        return AnswerAsync(call, cost, async read =>
         {
             await using var content = await ReadAsync(read, request.At, request.Key, request.RangeEnd);
             var response = await SendAsync(
@@ -202,9 +191,6 @@ public sealed partial class HistoryStreams(
             );
     }
 
-    static RequiredAccess ToRead(ByteString key, ByteString rangeEnd) =>
-        key.IsEmpty ? throw StatusMapping.ToException(StoreError.KeyNotProvided) : RequiredAccess.Read(key, rangeEnd);
-
     /// <summary>Sends all but the last piece, which is returned for what comes behind.</summary>
     async Task<TResponse> SendAsync<TResponse, TItem>(
         IAsyncEnumerable<TItem> items,
@@ -236,50 +222,29 @@ public sealed partial class HistoryStreams(
 
     /// <summary>Linearizable: everything is there that was acknowledged before the call.</summary>
     /// <param name="cost">Memory beside the rows that are on their way.</param>
-    async Task AnswerAsync(
-        ServerCallContext context,
-        RequiredAccess required,
-        long cost,
-        Func<HistoryContext, Task> answer
-    )
+    async Task AnswerAsync(RpcCall call, long cost, Func<HistoryContext, Task> answer)
     {
-        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime);
-        try
-        {
-            var error = await loop.ReadIndexAsync(client.Ended);
-            if (error != StoreError.None)
-                throw StatusMapping.ToException(error);
-            using var memory = new ResponseReservation(
-                flow.Bytes.Responses,
-                ClientConnection.Of(context.GetHttpContext())
-            );
-            await memory.HoldAsync(4L * options.RequestBytesMax + cost, client.Ended);
-            using var view = flow.PinnedViews.Pin(loop, context.GetHttpContext());
-            // After the view was taken: who had lost a permission by then reads nothing written since.
-            var bearer = await access.RequireAsync(context, required);
-            var mayReadCompacted =
-                Authorization.Check(bearer.Checked!, bearer.Credentials, RequiredAccess.ReadCompacted, static _ => null)
-                == StoreError.None;
-            var now = loop.Clock;
-            await answer(
-                new(
-                    new(view, now.WallMs, RangePageBytes) { Clock = now },
-                    identity.Header(view.View.Revision, loop.Status),
-                    view.View,
-                    memory,
-                    agents.For(ClientConnection.Of(context.GetHttpContext()), mayReadCompacted),
-                    now.WallMs,
-                    client.Ended
-                )
-            );
-        }
-        catch (OperationCanceledException) when (client.Ended.IsCancellationRequested)
-        {
-            throw StatusMapping.ToException(
-                context.CancellationToken.IsCancellationRequested
-                    ? StoreError.RequestCanceled
-                    : client.WhyEnded ?? StoreError.RequestCanceled
-            );
-        }
+        var error = await loop.ReadIndexAsync(call.Aborted);
+        if (error != StoreError.None)
+            throw StatusMapping.ToException(error);
+        using var memory = new ResponseReservation(flow.Bytes.Responses, call.Client);
+        await memory.HoldAsync(4L * options.RequestBytesMax + cost, call.Aborted);
+        using var view = flow.PinnedViews.Pin(loop, call.Http);
+        call.Stream?.ThrowIfRevoked();
+        var mayReadCompacted =
+            Authorization.Check(view.View.Auth, call.Credentials, RequiredAccess.ReadCompacted, static _ => null)
+            == StoreError.None;
+        var now = loop.Clock;
+        await answer(
+            new(
+                new(view, now.WallMs, RangePageBytes) { Clock = now },
+                identity.Header(view.View.Revision, loop.Status),
+                view.View,
+                memory,
+                agents.For(call.Client, mayReadCompacted),
+                now.WallMs,
+                call.Aborted
+            )
+        );
     }
 }

@@ -47,8 +47,7 @@ public sealed record ServerOptions : NodeOptions
 
     public ImmutableArray<FeatureGate> FeatureGates { get; init; } = [];
 
-    public SlownessOptions Warnings { get; init; } =
-        new(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300));
+    public SlowLogOptions Warnings { get; init; } = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300));
 
     /// <summary>Null: none.</summary>
     public TraceOptions? Traces { get; init; }
@@ -72,27 +71,3 @@ public sealed record ServerOptions : NodeOptions
     /// <summary>Room for a request of the largest size and what wraps it.</summary>
     public int MessageBytesMax => RequestBytesMax + 512 * 1024;
 }
-
-/// <summary>What plain HTTP on the client ports may do.</summary>
-public sealed record HttpOptions
-{
-    public bool Gateway { get; init; } = true;
-
-    /// <summary>"*": all.</summary>
-    public ImmutableArray<string> Origins { get; init; } = ["*"];
-
-    /// <summary>Somebody has named the origins. Without that, pages of other sites may not use the gateway: etcd lets
-    /// any page that a person visits write to the store on their machine.</summary>
-    public bool OriginsAreGiven { get; init; }
-
-    /// <summary>"*" or none: all.</summary>
-    public ImmutableArray<string> Hosts { get; init; } = ["*"];
-
-    /// <summary>Somebody has named the hosts.</summary>
-    public bool HostsAreGiven { get; init; }
-}
-
-/// <summary>What takes longer than this is logged.</summary>
-/// <param name="Apply">For a batch of the log's entries to be applied, or a range to be read.</param>
-/// <param name="Request">For a request to be answered.</param>
-public sealed record SlownessOptions(TimeSpan Apply, TimeSpan Request);

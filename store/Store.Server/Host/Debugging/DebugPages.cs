@@ -15,30 +15,26 @@ sealed class DebugPages(RunningRequests running, INode loop)
     const string Folder = "/debug/pprof/";
     const string Requests = "/debug/requests";
 
-    public const string Variables = "/debug/vars";
+    const string Variables = "/debug/vars";
 
-    /// <summary>These name keys, and cost time.</summary>
-    public static readonly ImmutableArray<string> Guarded =
-    [
-        Requests,
-        Folder[..^1],
-        Folder,
-        Folder + "cmdline",
-        Folder + "goroutine",
-        Folder + "threads",
-    ];
-
-    public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
-        http.Request.Path.Value switch
-        {
-            Variables => AnswerAsync(http, PlainResponse.Json + "; charset=utf-8", ExpvarWriter.Write(loop)),
-            Requests => AnswerAsync(http, PlainResponse.Text, RequestsNow()),
-            "/debug/pprof" or Folder => AnswerAsync(http, PlainResponse.Text, Contents),
-            Folder + "cmdline" => AnswerAsync(http, PlainResponse.Text, string.Join('\0', RedactedArguments.All)),
-            // Go's name for it: scripts ask for it to see what everybody is doing.
-            Folder + "threads" or Folder + "goroutine" => AnswerAsync(http, PlainResponse.Text, ThreadList.Write()),
-            _ => next(http),
-        };
+    public ImmutableArray<HttpRoute> Routes =>
+        [
+            new(Variables, Endpoints.Variables, http =>
+                PlainResponse.WriteAsync(
+                    http,
+                    StatusCodes.Status200OK,
+                    PlainResponse.Json + "; charset=utf-8",
+                    ExpvarWriter.Write(loop)
+                )
+            ),
+            Page(Requests, RequestsNow),
+            Page(Folder[..^1], () => Contents),
+            Page(Folder, () => Contents),
+            Page(Folder + "cmdline", () => string.Join('\0', RedactedArguments.All)),
+            Page(Folder + "threads", ThreadList.Write),
+            // Scripts request Go's name for it.
+            Page(Folder + "goroutine", ThreadList.Write),
+        ];
 
     static string Contents =>
         $"""
@@ -74,6 +70,8 @@ sealed class DebugPages(RunningRequests running, INode loop)
         return text.ToString();
     }
 
-    static Task AnswerAsync(HttpContext http, string contentType, string body) =>
-        PlainResponse.WriteAsync(http, StatusCodes.Status200OK, contentType, body);
+    static HttpRoute Page(string path, Func<string> text) =>
+        new(path, Endpoints.Profiles, http =>
+            PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Text, text())
+        );
 }

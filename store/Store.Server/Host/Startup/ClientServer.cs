@@ -1,12 +1,8 @@
 using System.Collections.Immutable;
-using System.Net.Security;
-using Grpc.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -52,12 +48,14 @@ sealed class ClientServer : IAsyncDisposable
             TimeProvider.System
         );
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, flow));
-        AddServices(builder.Services, options, member, flow);
+        GrpcEndpoint.AddServices(builder.Services.AddSingleton(flow));
         var application = builder.Build();
-        var probes = Route(application, options, member);
+        var router = ClientApi.Create(options, member, flow, application);
+        application.Run(router.InvokeAsync);
+        ReplicaMetrics.Observe(options, member.Identity, member.Loop, member.Size);
         ImmutableArray<WebApplication> applications = ports.Metrics is []
             ? [application]
-            : [application, BuildMetrics(options, ports, tls, probes, logging)];
+            : [application, BuildMetrics(options, ports, tls, router, logging)];
         foreach (var each in applications)
             await each.StartAsync(cancellationToken);
         foreach (var port in ports.Metrics)
@@ -89,7 +87,7 @@ sealed class ClientServer : IAsyncDisposable
         ServerOptions options,
         ClientPorts ports,
         TlsAcceptor? tls,
-        RequestDelegate probes,
+        RequestRouter router,
         ILoggerProvider logging
     )
     {
@@ -106,7 +104,7 @@ sealed class ClientServer : IAsyncDisposable
         });
         builder.Services.AddRoutingCore();
         var application = builder.Build();
-        application.Run(probes);
+        application.Run(router.InvokeAsync);
         return application;
     }
 
@@ -143,11 +141,11 @@ sealed class ClientServer : IAsyncDisposable
         // (BackpressureReader). If the connection window were the limit, queued requests would fill it, and
         // those whose turn it is could not come.
         limits.Http2.InitialConnectionWindowSize = 128 << 20;
-        limits.Http2.InitialStreamWindowSize = UnaryEndpoint.ShortMessageBytes;
+        limits.Http2.InitialStreamWindowSize = GrpcFrame.SmallMessageBytes;
         limits.Http2.KeepAlivePingDelay = options.KeepAliveInterval;
         limits.Http2.KeepAlivePingTimeout = options.KeepAliveTimeout;
         var clients = new ClientRegistry(flow.Requests, flow.Memory, TimeProvider.System);
-        Listener Open(Listener listener) => options.ServesProfiles ? listener.WithDebugPages() : listener;
+        Listener Open(Listener listener) => options.ServesProfiles ? listener.WithProfiles() : listener;
         foreach (var port in ports.Clients)
             Listen(kestrel, port, tls, ports.Http is [] ? Open(Listener.Clients) : Listener.GrpcClients, clients);
         foreach (var port in ports.Http)
@@ -178,229 +176,15 @@ sealed class ClientServer : IAsyncDisposable
                 else
                     FirstBytes.AdmitPlaintext(listen);
                 clients?.Know(listen);
-                listener.Mark(listen);
+                listen.Use(next =>
+                    connection =>
+                    {
+                        connection.Features.Set(listener);
+                        connection.Features.Set(new MetricsEndpoint.Reader());
+                        return next(connection);
+                    }
+                );
             });
-    }
-
-    /// <summary>In clear the preface has told the protocol before.</summary>
-    internal static bool SpeaksHttp2(ListenOptions listen, ConnectionContext connection) =>
-        connection.Features.Get<ISslStreamFeature>()?.SslStream is { } ssl
-            ? ssl.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2
-            : listen.Protocols == HttpProtocols.Http2;
-
-    static void AddServices(
-        IServiceCollection services,
-        ServerOptions options,
-        ServedMember member,
-        FlowController flow
-    )
-    {
-        services.AddSingleton(options);
-        services.AddSingleton(member.Identity);
-        services.AddSingleton(member.Loop);
-        services.AddSingleton(TimeProvider.System);
-        services.AddSingleton(WatchFeed.Of(member.Loop));
-        services.AddSingleton(
-            new LeaderLossMonitor(
-                () => member.Loop.ExpectsLeader,
-                TimeSpan.FromMilliseconds(options.ElectionTimeoutMs),
-                TimeProvider.System
-            )
-        );
-        ITokens tokens = options.AuthTokens is { Key: { } key, SignedTimeToLive: var life }
-            ? new JsonWebTokens(member.Loop, key, life, TimeProvider.System)
-            : new SimpleTokens(
-                member.Loop,
-                options.AuthTokens.SimpleTimeToLive,
-                options.Memory.Tokens,
-                TimeProvider.System
-            );
-        services.AddSingleton(tokens);
-        services.AddSingleton(
-            new AccessControl(
-                member.Loop,
-                tokens,
-                certificatesCount: options.ClientTls.ClientCertAuth,
-                isAudited: member.Audit is not null
-            )
-        );
-        services.AddSingleton<WatchService>();
-        services.AddSingleton(flow);
-        services.AddSingleton(new KvService(options, member.Identity, member.Loop, flow));
-        services.AddSingleton(new LeaseService(member.Identity, member.Loop, flow.Bytes.Responses));
-        services.AddSingleton<LockQueue>();
-        services.AddSingleton<ElectionObservers>();
-        services.AddSingleton<LeaseKeepAlives>();
-        services.AddSingleton<RangeStreams>();
-        services.AddSingleton<SnapshotStreams>();
-        services.AddSingleton<AgentPool>();
-        services.AddSingleton<BackupService>();
-        services.AddSingleton<HistoryStreams>();
-        services.AddSingleton<HealthService>();
-        services.AddSingleton(new ReflectionServiceImpl(EtcdServices.WithHealth));
-        services.AddSingleton(new ReflectionV1ServiceImpl(EtcdServices.WithHealth));
-        services.AddRouting();
-        services.AddGrpc(grpc =>
-        {
-            grpc.MaxReceiveMessageSize = options.MessageBytesMax;
-            grpc.MaxSendMessageSize = null;
-            grpc.IgnoreUnknownServices = true;
-            grpc.Interceptors.Add<StreamFaults>();
-            if (member.Audit is not null)
-                grpc.Interceptors.Add<AuditedStreams>();
-        });
-        ReplicaMetrics.Observe(options, member.Identity, member.Loop, member.Size);
-    }
-
-    /// <returns>What answers on the metrics ports.</returns>
-    static RequestDelegate Route(WebApplication application, ServerOptions options, ServedMember member)
-    {
-        var logger = application.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Store.Requests");
-        var running = new RunningRequests();
-        var unary = new UnaryEndpoint(
-            UnaryMethods(application.Services, options, member, logger),
-            options.MessageBytesMax,
-            member.Loop,
-            application.Services.GetRequiredService<FlowController>(),
-            running,
-            new(options.Warnings, TimeProvider.System, logger),
-            logger
-        )
-        {
-            AuthRequirement = options.AuthRequirement,
-        };
-        var health = new HealthChecks(member.Loop, options.RequestTimeout, logger);
-
-        application.Use(ClientConnection.BeginAsync);
-        if (member.Audit is { } audit)
-        {
-            audit.Limiter.RequiresAuthentication = () =>
-                member.Loop.View.Auth.Enabled || options.AuthRequirement is not null;
-            application.Use(audit.InvokeAsync);
-        }
-        var door = new HttpPolicyMiddleware(
-            options.Http,
-            new(options.Http, options.AdvertiseClientUrls.Select(url => new Uri(url))),
-            application.Services.GetRequiredService<AccessControl>()
-        )
-        {
-            AuthRequirement = options.AuthRequirement,
-        };
-        application.Use((http, next) => Listener.InvokeAsync(http, next, door));
-        application.Use(unary.InvokeAsync);
-        application.Use(door.InvokeAsync);
-        application.Use((http, next) => ServePlainAsync(http, next, health, member.Loop));
-        application.Use(new DebugPages(running, member.Loop).InvokeAsync);
-        if (options.Http.Gateway)
-        {
-            application.Use(ConsolePages.InvokeAsync);
-            application.UseWebSockets();
-            var bounds = GatewayLimits.Of(options, application.Services.GetRequiredService<FlowController>());
-            application.Use(next => ServeGateway(unary, next, bounds, member.Audit));
-        }
-
-        application.Use(StreamMetrics.MeasureAsync);
-        application.UseRouting();
-        foreach (var map in StreamServices)
-            map(application);
-        // Not Run: what was mapped is executed behind everything here.
-        application.Use((http, next) => http.GetEndpoint() is null ? UnknownRequests.RefuseAsync(http) : next(http));
-        return Probes(door, health, member);
-    }
-
-    /// <summary>The same for the metrics ports, which serve nothing else.</summary>
-    static RequestDelegate Probes(HttpPolicyMiddleware door, HealthChecks health, ServedMember member)
-    {
-        RequestDelegate plain = http => ServePlainAsync(http, UnknownRequests.RefuseAsync, health, member.Loop);
-        RequestDelegate probes = http => Listener.InvokeAsync(http, served => door.InvokeAsync(served, plain), door);
-        return member.Audit is { } audit ? http => audit.InvokeAsync(http, probes) : probes;
-    }
-
-    /// <summary>Services on Grpc.AspNetCore: streams, and what belongs to them.</summary>
-    static ImmutableArray<Action<WebApplication>> StreamServices =>
-        [
-            static application => application.MapGrpcService<WatchService>(),
-            static application => application.MapGrpcService<LeaseKeepAlives>(),
-            static application => application.MapGrpcService<ElectionObservers>(),
-            static application => application.MapGrpcService<RangeStreams>(),
-            static application => application.MapGrpcService<SnapshotStreams>(),
-            static application => application.MapGrpcService<BackupService>(),
-            static application => application.MapGrpcService<HistoryStreams>(),
-            static application => application.MapGrpcService<HealthService>(),
-            static application => application.MapGrpcService<ReflectionServiceImpl>(),
-            static application => application.MapGrpcService<ReflectionV1ServiceImpl>(),
-        ];
-
-    static IEnumerable<UnaryMethod> UnaryMethods(
-        IServiceProvider services,
-        ServerOptions options,
-        ServedMember member,
-        ILogger logger
-    )
-    {
-        var guarded = new GuardedMethods(services.GetRequiredService<AccessControl>(), options);
-        var auth = new AuthService(
-            member.Identity,
-            member.Loop,
-            services.GetRequiredService<ITokens>(),
-            new(options.BcryptCost, services.GetRequiredService<FlowController>().Work.Passwords),
-            new(options, member.Loop),
-            isRequired: options.AuthRequirement is not null,
-            logger
-        );
-        var methods = PlainMethods(services, options, member).Concat(auth.Methods).Select(guarded.Guard);
-        if (member.Audit is not null)
-            methods = methods.Select(method => new AuditedMethod(method));
-        return methods.Select(method =>
-            method.Path == BoundedTxn.TxnPath ? new BoundedTxn(method, options.TxnOperationsMax) : method
-        );
-    }
-
-    static IEnumerable<UnaryMethod> PlainMethods(
-        IServiceProvider services,
-        ServerOptions options,
-        ServedMember member
-    ) =>
-        [
-            .. services.GetRequiredService<KvService>().Methods,
-            .. services.GetRequiredService<LeaseService>().Methods,
-            .. new LockService(services.GetRequiredService<LockQueue>()).Methods,
-            .. new ElectionService(services.GetRequiredService<LockQueue>()).Methods,
-            .. new ClusterService(member.Identity, member.Loop, new(options, member.Loop)).Methods,
-            .. new MaintenanceService(
-                options,
-                member.Identity,
-                member.Loop,
-                member.Size,
-                member.LastWrite,
-                member.GiveSpaceBack,
-                CompactionHashes.Of(member.Loop, TimeProvider.System),
-                services.GetRequiredService<FlowController>()
-            ).Methods,
-        ];
-
-    static RequestDelegate ServeGateway(
-        UnaryEndpoint unary,
-        RequestDelegate next,
-        GatewayLimits bounds,
-        AuditLog? audit
-    )
-    {
-        RequestDelegate grpc = inner => unary.InvokeAsync(inner, next);
-        var gateway = new JsonGateway(audit is null ? grpc : inner => audit.InvokeAsync(inner, grpc), bounds);
-        return http => gateway.InvokeAsync(http, next);
-    }
-
-    static async Task ServePlainAsync(HttpContext http, RequestDelegate next, HealthChecks health, INode loop)
-    {
-        if (await health.TryServeAsync(http))
-            return;
-        if (http.Request.Path == "/version")
-            await VersionEndpoint.ServeAsync(http, loop);
-        else if (http.Request.Path == "/metrics")
-            await MetricsEndpoint.ServeAsync(http);
-        else
-            await next(http);
     }
 
     public async ValueTask DisposeAsync()

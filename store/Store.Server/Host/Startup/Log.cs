@@ -17,9 +17,6 @@ static partial class Log
         KeyValuePair<string, object?>[] fields
     ) => logger.Log(level, new EventId(0, name), fields, null, (_, _) => message);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "invalid authentication was requested")]
-    public static partial void LoginRefused(ILogger logger, string user, string error, int suppressed);
-
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "authentication is on, but members do not guard their peer ports"
@@ -102,9 +99,6 @@ static partial class Log
         IEnumerable<string> advertisePeerUrls,
         IEnumerable<string> advertiseClientUrls
     );
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "a request failed unexpectedly")]
-    public static partial void RequestFailed(ILogger logger, string method, int suppressed, Exception exception);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "skipped leadership transfer; local server is not leader")]
     public static partial void TransferNotLeading(ILogger logger, string localMemberId, string currentLeaderMemberId);

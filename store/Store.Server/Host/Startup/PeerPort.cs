@@ -1,10 +1,10 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -70,7 +70,7 @@ sealed class PeerPort : IAsyncDisposable
             });
         builder.Services.AddRoutingCore();
         var application = builder.Build();
-        application.Use(Listener.CountAsync);
+        application.Use((http, next) => http.Features.GetRequiredFeature<ConnectionSlot>().Use.ServeAsync(http, next));
         application.Run(http => AnswerAsync(http, node));
         try
         {
@@ -102,7 +102,6 @@ sealed class PeerPort : IAsyncDisposable
                 tls!.Use(listen);
             else
                 FirstBytes.AdmitPlaintext(listen);
-            Listener.Peers.Mark(listen);
         }
 
         if (UnixSockets.EndPointOf(url) is { } file)
@@ -127,8 +126,6 @@ sealed class PeerPort : IAsyncDisposable
     static Task AnswerAsync(HttpContext http, StoreNode node)
     {
         var loop = node.Loop;
-        if (!Listener.Peers.Serves(http.Request))
-            return UnknownRequests.RefusePathAsync(http);
         switch (http.Request.Path.Value)
         {
             case PeerHandshake.Path:
@@ -166,7 +163,7 @@ sealed class PeerPort : IAsyncDisposable
                         HealthChecks.HealthBody(null)
                     );
             default:
-                throw new UnreachableException();
+                return PlainResponse.NotFoundAsync(http);
         }
     }
 

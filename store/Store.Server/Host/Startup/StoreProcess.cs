@@ -175,7 +175,7 @@ public static class StoreProcess
                     LogServing(port, logger);
                 foreach (var port in ports.Metrics)
                     Log.ServingMetrics(logger, port.EndPoint.ToString()!);
-                if (new PeerSecurityCheck(options, node.Loop).Warning is { } warning)
+                if (ClientApi.PeerSecurityOf(options, node.Loop).Warning is { } warning)
                     Log.PeersOpen(logger, warning);
                 LogServing(options, node.Identity, logger);
                 Log.Ready(logger);

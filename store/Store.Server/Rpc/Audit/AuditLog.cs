@@ -46,19 +46,12 @@ sealed class AuditLog : IAsyncDisposable
     public static AuditLog To(AuditLevel level, LogOutput output, TimeProvider time) =>
         new(level, output, time, MemoryBudget.Default);
 
-    /// <summary>The middleware in front of everything: it hears of what is refused anywhere behind it.</summary>
-    public async Task InvokeAsync(HttpContext http, RequestDelegate next)
+    /// <inheritdoc cref="AuditedCall"/>
+    public AuditedCall Begin(HttpContext http, bool isViaGateway = false, bool managesAuth = false)
     {
-        var call = new AuditedCall(this, http, time.GetTimestamp());
+        var call = new AuditedCall(this, http, time.GetTimestamp(), isViaGateway, managesAuth);
         http.Features.Set(call);
-        try
-        {
-            await next(http);
-        }
-        finally
-        {
-            call.End();
-        }
+        return call;
     }
 
     public AuditLimiter Limiter => field ??= new(this, time);

@@ -3,16 +3,21 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using Store.Protocol.Etcdserverpb;
-using Store.Protocol.History;
-using Store.Protocol.V3electionpb;
-using Store.Protocol.V3lockpb;
 using Store.State;
 
 namespace Store.Server;
 
-/// <summary>What an audit tells of a request: which keys, leases, users and roles, and at the level Request all of it
-/// but values and passwords.</summary>
+/// <summary>What the audit log records about a request.</summary>
+/// <param name="Access">The keys and the lease that the request reads or writes.</param>
+sealed record AuditSubject(IMessage Request, RequiredAccess? Access = null)
+{
+    /// <summary>Identifies what is changed by a request that names no key.</summary>
+    public long Revision { get; init; }
+
+    public bool IsDryRun { get; init; }
+}
+
+/// <summary>Writes an <see cref="AuditSubject"/> as JSON fields. Values and passwords are never written.</summary>
 static class AuditedRequest
 {
     /// <summary>A thread does not keep a larger line buffer.</summary>
@@ -24,17 +29,25 @@ static class AuditedRequest
 
     public static string Shorten(string text, int most = TextMax) => text.Length <= most ? text : text[..most] + "...";
 
-    public static void Write(Utf8JsonWriter json, IMessage message, AuditLevel level, AuditLineLimits limits)
+    /// <param name="withNames">The request's string fields name users and roles.</param>
+    public static void Write(
+        Utf8JsonWriter json,
+        AuditSubject subject,
+        AuditLevel level,
+        AuditLineLimits limits,
+        bool withNames = false
+    )
     {
-        var access = AccessOf(message);
-        if (!access.Keys.IsEmpty)
+        var (message, access) = subject;
+        if (access is { Keys.IsEmpty: false })
             Write(json, access.Keys, limits);
-        if (access.Leases is [var lease, ..])
+        if (access is { Leases: [var lease, ..] })
             json.WriteString("lease", lease.Lease.Value.ToString("x"));
-        WriteNames(json, message, limits);
-        if (RevisionOf(message) is not 0 and var revision)
-            json.WriteNumber("revision", revision);
-        if (message is RestoreRequest { DryRun: true } or RevertRequest { DryRun: true })
+        if (withNames)
+            WriteNames(json, message, limits);
+        if (subject.Revision != 0)
+            json.WriteNumber("revision", subject.Revision);
+        if (subject.IsDryRun)
             json.WriteBoolean("dryRun", true);
         if (level == AuditLevel.Request && !TryWriteRequest(json, Redact(message), limits.RequestBytes))
             json.WriteBoolean("requestOmitted", true);
@@ -53,44 +66,6 @@ static class AuditedRequest
         json.WriteRawValue(text.WrittenSpan, skipInputValidation: true);
         return true;
     }
-
-    /// <summary>In the words of permissions.</summary>
-    static RequiredAccess AccessOf(IMessage message) =>
-        message switch
-        {
-            RangeRequest range => RequiredAccess.Of(range),
-            PutRequest put => RequiredAccess.Of(put),
-            DeleteRangeRequest delete => RequiredAccess.Of(delete),
-            TxnRequest txn => RequiredAccess.Of(txn),
-            WatchCreateRequest watch => RequiredAccess.Read(watch.Key, watch.RangeEnd),
-            LeaseGrantRequest lease => RequiredAccess.WriteLease(new(lease.ID)),
-            LeaseRevokeRequest lease => RequiredAccess.WriteLease(new(lease.ID)),
-            LeaseKeepAliveRequest lease => RequiredAccess.WriteLease(new(lease.ID)),
-            LeaseTimeToLiveRequest lease => RequiredAccess.ReadLeases([new(lease.ID)]),
-            LockRequest request => Written(request.Name),
-            UnlockRequest request => Written(request.Key),
-            CampaignRequest request => Written(request.Name),
-            ProclaimRequest request => Written(request.Leader?.Key),
-            ResignRequest request => Written(request.Leader?.Key),
-            ChangesRequest request => RequiredAccess.Read(request.Key, request.RangeEnd),
-            DifferenceRequest request => RequiredAccess.Read(request.Key, request.RangeEnd),
-            ContentRequest request => RequiredAccess.Read(request.Key, request.RangeEnd),
-            RestoreRequest request => RequiredAccess.Restore(request.Key, request.RangeEnd),
-            LeaderRequest request => RequiredAccess.Read(request.Name, ByteString.Empty),
-            _ => RequiredAccess.Open,
-        };
-
-    /// <summary>Of requests that name no key: the revision says what they change.</summary>
-    static long RevisionOf(IMessage message) =>
-        message switch
-        {
-            RevertRequest revert => revert.Revision,
-            CompactionRequest compaction => compaction.Revision,
-            _ => 0,
-        };
-
-    static RequiredAccess Written(ByteString? key) =>
-        new(AccessKind.Keys) { Keys = [new(Writes: true, key ?? ByteString.Empty, ByteString.Empty)] };
 
     /// <summary>Written keys have limits of their own, so that other keys cannot hide them. The more keys there are,
     /// the shorter each is truncated.</summary>
@@ -137,14 +112,8 @@ static class AuditedRequest
             json.WriteBase64String(name + "Base64", shown);
     }
 
-    /// <summary>Whose login, user or role it is about.</summary>
     static void WriteNames(Utf8JsonWriter json, IMessage message, AuditLineLimits limits)
     {
-        if (
-            message.Descriptor.File != RpcReflection.Descriptor
-            || !message.Descriptor.Name.StartsWith("Auth", StringComparison.Ordinal)
-        )
-            return;
         foreach (var field in message.Descriptor.Fields.InDeclarationOrder())
             if (
                 field is { FieldType: FieldType.String, IsRepeated: false }

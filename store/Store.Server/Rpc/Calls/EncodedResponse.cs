@@ -2,13 +2,18 @@ using System.IO.Pipelines;
 
 namespace Store.Server;
 
-/// <summary>A RangeResponse written by hand, row by row, with what is held for it until it is on its way.</summary>
-abstract class EncodedResponse
+/// <summary>A response that encodes itself directly into the transport's buffer, without protobuf objects.</summary>
+abstract class EncodedResponse : IDisposable
 {
+    /// <summary>The writer waits for the client after this many bytes. It never waits for a smaller response: the call
+    /// would hold its permit meanwhile, and the client's window update may be queued behind its other requests
+    /// (<see cref="BackpressureReader"/>).</summary>
+    public const int FlushBytes = 256 << 10;
+
     public long SizeBytes { get; protected init; }
 
-    public abstract ValueTask WriteAsync(PipeWriter writer, SendTimeout sendTimeout);
+    public abstract ValueTask WriteAsync(PipeWriter writer, SendTimeout timeout);
 
-    /// <summary>Called once, when the answer is written or given up.</summary>
-    public abstract void Release();
+    /// <summary>Called once, after the response was written or discarded.</summary>
+    public abstract void Dispose();
 }

@@ -1,25 +1,17 @@
-using System.Collections.Frozen;
-using System.Diagnostics;
+using System.Collections.Concurrent;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 
 namespace Store.Server;
 
-/// <summary>What Go's gRPC middleware counts, per method of etcd's services: started, handled by code, and how long it
-/// took.</summary>
+/// <summary>The metrics of one method, with the names and labels of etcd and of Go's gRPC middleware.</summary>
 sealed class GrpcMetrics
 {
     static readonly double[] Buckets = [.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10];
 
     static readonly StatusCode[] Codes = Enum.GetValues<StatusCode>();
 
-    static readonly FrozenDictionary<string, GrpcMetrics> ByPath = EtcdServices
-        .Descriptors.SelectMany(service => service.Methods)
-        .ToFrozenDictionary(
-            method => $"/{method.Service.FullName}/{method.Name}",
-            method => new GrpcMetrics(method),
-            StringComparer.Ordinal
-        );
+    static readonly ConcurrentDictionary<MethodDescriptor, GrpcMetrics> All = new();
 
     readonly string labels;
     readonly string[] handledLabels;
@@ -30,110 +22,82 @@ sealed class GrpcMetrics
     readonly Counter[] handled = [.. Codes.Select(_ => new Counter())];
     readonly Histogram seconds = new(Buckets);
 
-    /// <summary>Null for what etcd does not time.</summary>
+    /// <summary>The label "type" of the request duration; null if etcd does not time the method.</summary>
     readonly string? kind;
 
-    /// <summary>Of good and failed requests, and the same of those that only read; each from its first value.</summary>
+    /// <summary>Indexed by read-only and failed. Each series is created with its first value.</summary>
     readonly Histogram?[] times = new Histogram?[4];
 
     static GrpcMetrics()
     {
         MetricRegistry.Add("grpc_server_started_total", "counter", "Total number of RPCs started on the server.", () =>
-            ByPath.Values.Select(m => new Sample(m.labels, m.started.Value))
+            All.Values.Select(m => new Sample(m.labels, m.started.Value))
         );
         MetricRegistry.Add(
             "grpc_server_handled_total",
             "counter",
             "Total number of RPCs completed on the server, regardless of success or failure.",
-            () => ByPath.Values.SelectMany(m => m.Handled())
+            () => All.Values.SelectMany(m => m.Handled())
         );
         MetricRegistry.Add(
             "grpc_server_msg_received_total",
             "counter",
             "Total number of RPC stream messages received on the server.",
-            () => ByPath.Values.Select(m => new Sample(m.labels, m.isUnary ? m.started.Value : m.received.Value))
+            () => All.Values.Select(m => new Sample(m.labels, m.isUnary ? m.started.Value : m.received.Value))
         );
         MetricRegistry.Add(
             "grpc_server_msg_sent_total",
             "counter",
             "Total number of gRPC stream messages sent by the server.",
-            () => ByPath.Values.Select(m => new Sample(m.labels, m.isUnary ? m.handled[0].Value : m.sent.Value))
+            () => All.Values.Select(m => new Sample(m.labels, m.isUnary ? m.handled[0].Value : m.sent.Value))
         );
         MetricRegistry.Add(
             "grpc_server_handling_seconds",
             "histogram",
             "Histogram of response latency (seconds) of gRPC that had been application-level handled by the server.",
-            () => ByPath.Values.SelectMany(m => m.seconds.Samples(m.labels))
+            () => All.Values.SelectMany(m => m.seconds.Samples(m.labels))
         );
-    }
-
-    GrpcMetrics(MethodDescriptor descriptor)
-    {
-        isUnary = descriptor is { IsClientStreaming: false, IsServerStreaming: false };
-        (string, string)[] names =
-        [
-            (
-                "grpc_type",
-                (descriptor.IsClientStreaming, descriptor.IsServerStreaming) switch
-                {
-                    (false, false) => "unary",
-                    (false, true) => "server_stream",
-                    (true, false) => "client_stream",
-                    _ => "bidi_stream",
-                }
-            ),
-            ("grpc_service", descriptor.Service.FullName),
-            ("grpc_method", descriptor.Name),
-        ];
-        labels = Labels.Of(names);
-        handledLabels = [.. Codes.Select(code => Labels.Of([.. names, ("grpc_code", NameInGo(code))]))];
-        kind = isUnary ? KindOf(descriptor.Name) : null;
-        if (kind != "Range")
-            return;
-        var (good, bad) = (TimesOf(failed: false, onlyRead: true), TimesOf(failed: true, onlyRead: true));
+        var (good, bad) = (RequestSeconds("Range", failed: false), RequestSeconds("Range", failed: true));
         MetricRegistry.Add("etcd_server_range_duration_seconds", "histogram", "How long ranges took.", () =>
             good.Samples("success=\"true\"").Concat(bad.Samples("success=\"false\""))
         );
     }
 
-    /// <summary>What etcd calls a request that it times: by its field in a command.</summary>
-    static string? KindOf(string method) =>
-        method switch
-        {
-            "Range" or "Put" or "DeleteRange" or "Txn" or "LeaseGrant" or "LeaseRevoke" or "Alarm" => method,
-            "Authenticate" or "AuthEnable" or "AuthDisable" or "AuthStatus" => method,
-            "Compact" => "Compaction",
-            _ when method.StartsWith("User", StringComparison.Ordinal) => "Auth" + method,
-            _ when method.StartsWith("Role", StringComparison.Ordinal) => "Auth" + method,
-            _ => null,
-        };
-
-    Histogram TimesOf(bool failed, bool onlyRead) =>
-        times[(onlyRead ? 2 : 0) + (failed ? 1 : 0)] ??= TrafficMetrics.RequestSeconds.Of(
-            ("type", onlyRead && kind == "Txn" ? "ReadonlyTxn" : kind!),
-            ("success", failed ? "false" : "true")
-        );
-
-    /// <summary>Null for a path that is none of etcd's methods.</summary>
-    public static GrpcMetrics? Of(string path) => ByPath.GetValueOrDefault(path);
-
-    /// <summary>Gives the moment for <see cref="End"/>.</summary>
-    public long Start()
+    GrpcMetrics(MethodDescriptor method, bool isTimed)
     {
-        started.Add();
-        return Stopwatch.GetTimestamp();
+        isUnary = !method.IsServerStreaming;
+        (string, string)[] names =
+        [
+            (
+                "grpc_type",
+                isUnary ? "unary"
+                : method.IsClientStreaming ? "bidi_stream"
+                : "server_stream"
+            ),
+            ("grpc_service", method.Service.FullName),
+            ("grpc_method", method.Name),
+        ];
+        labels = Labels.Of(names);
+        handledLabels = [.. Codes.Select(code => Labels.Of([.. names, ("grpc_code", NameInGo(code))]))];
+        kind = isTimed ? method.InputType.Name[..^"Request".Length] : null;
     }
 
-    /// <summary>Gives the time since <see cref="Start"/>.</summary>
-    /// <param name="onlyRead">It brought no command into the log.</param>
-    public TimeSpan End(long start, StatusCode code, bool onlyRead = false)
+    public static GrpcMetrics Of(MethodDescriptor method, bool isTimed) =>
+        All.GetOrAdd(method, _ => new(method, isTimed));
+
+    public void Started() => started.Add();
+
+    /// <param name="onlyRead">The call has proposed no command.</param>
+    public void Ended(TimeSpan took, StatusCode code, bool onlyRead)
     {
         handled[(int)code].Add();
-        var took = Stopwatch.GetElapsedTime(start);
         seconds.Record(took.TotalSeconds);
-        if (kind is not null)
-            TimesOf(code != StatusCode.OK, onlyRead).Record(took.TotalSeconds);
-        return took;
+        if (kind is null)
+            return;
+        var failed = code != StatusCode.OK;
+        ref var histogram = ref times[(onlyRead ? 2 : 0) + (failed ? 1 : 0)];
+        histogram ??= RequestSeconds(onlyRead && kind == "Txn" ? "ReadonlyTxn" : kind, failed);
+        histogram.Record(took.TotalSeconds);
     }
 
     /// <summary>Messages of a stream; those of unary calls follow from the calls.</summary>
@@ -146,6 +110,9 @@ sealed class GrpcMetrics
     /// them.
     /// </summary>
     IEnumerable<Sample> Handled() => handled.Select((count, code) => new Sample(handledLabels[code], count.Value));
+
+    static Histogram RequestSeconds(string type, bool failed) =>
+        TrafficMetrics.RequestSeconds.Of(("type", type), ("success", failed ? "false" : "true"));
 
     static string NameInGo(StatusCode code) => code == StatusCode.Cancelled ? "Canceled" : code.ToString();
 }

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Store.Server;
 
@@ -80,11 +82,17 @@ sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, TimeProvi
                 using var account = client.Memory;
                 connection.Features.Set<IMemoryPoolFeature>(account);
                 connection.Features.Set(client);
-                if (ClientServer.SpeaksHttp2(listen, connection))
+                if (UsesHttp2(listen, connection))
                     connection.Transport = new BackpressureTransport(connection.Transport, client, requests);
                 await next(connection);
             }
         );
+
+    /// <summary>On a plaintext port, the connection preface has selected the protocol already.</summary>
+    static bool UsesHttp2(ListenOptions listen, ConnectionContext connection) =>
+        connection.Features.Get<ISslStreamFeature>()?.SslStream is { } ssl
+            ? ssl.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2
+            : listen.Protocols == HttpProtocols.Http2;
 
     /// <summary>At most once per period: a burst of new clients must not scan the others for each of them.</summary>
     void ForgetIfDue()
@@ -191,17 +199,10 @@ sealed class ClientConnection(ConnectionContext connection, ClientRegistry clien
         }
     }
 
-    /// <summary>The first middleware.</summary>
-    public static Task BeginAsync(HttpContext http, RequestDelegate next)
-    {
-        http.Features.Get<ClientConnection>()?.Begin();
-        return next(http);
-    }
-
     /// <summary>The user is known once a request with the same token was let in on this connection: before, a token is
     /// only a claim.</summary>
     public Client Of(IHeaderDictionary headers) =>
-        known is { } login && AccessControl.TokenOf(headers) == login.Token ? login.User : Peer;
+        known is { } login && GrpcHeaders.TokenOf(headers) == login.Token ? login.User : Peer;
 
     public void Identified(string token, string user)
     {

@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
-using Store.State;
 
 namespace Store.Server;
 
@@ -11,9 +10,6 @@ namespace Store.Server;
 sealed record GatewayLimits(int MessageBytes, long Parts, FlowController Flow)
 {
     static readonly TimeSpan ArrivalTimeMax = TimeSpan.FromSeconds(30);
-
-    public static GatewayLimits Of(ServerOptions options, FlowController flow) =>
-        new(options.MessageBytesMax, TxnOperationCount.Most(options.TxnOperationsMax), flow);
 
     /// <summary>What the client sends.</summary>
     public JsonValueReader ValuesOf(HttpContext http, PipeReader body)

@@ -2,14 +2,13 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using Google.Protobuf;
-using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 
 namespace Store.Server;
 
 /// <summary>One stream through the gateway: JSON values in, lines of JSON out.</summary>
-sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, GatewayLimits bounds)
+sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits bounds)
 {
     /// <summary>A larger message takes memory of its client's until that has taken it.</summary>
     const int SmallBytes = 64 << 10;
@@ -31,7 +30,7 @@ sealed class GatewayStream(RequestDelegate grpc, MethodDescriptor method, Gatewa
     )
     {
         using var values = bounds.ValuesOf(http, body);
-        var requests = new GatewayRequests(method, values, bounds);
+        var requests = new GatewayRequests(method.Descriptor, values, bounds);
         var (first, problem) = await requests.FirstAsync(http);
         if (problem is { } wrong)
             return wrong;

@@ -17,11 +17,11 @@ static class GatewayWebSocket
 
     public static async Task ServeAsync(HttpContext http, GatewayStream stream)
     {
-        const string Bearer = "Bearer";
+        const string Scheme = "Bearer";
         var protocols = http.WebSockets.WebSocketRequestedProtocols;
-        if (protocols is [Bearer, var token])
+        if (protocols is [Scheme, var token])
             http.Request.Headers.Authorization = token;
-        using var socket = await http.WebSockets.AcceptWebSocketAsync(protocols.Contains(Bearer) ? Bearer : null);
+        using var socket = await http.WebSockets.AcceptWebSocketAsync(protocols.Contains(Scheme) ? Scheme : null);
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         http.RequestAborted = closed.Token;
         var incoming = new Pipe();

@@ -1,8 +1,6 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Google.Protobuf;
-using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -10,8 +8,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Store.Server;
 
 /// <summary>
-/// One gRPC call inside this process: the endpoint of real calls, with its checks and counts, on a request made by hand
-/// whose bodies are two pipes. So the gateway has no second way to a service, and none that another check could miss.
+/// A gRPC call from the gateway to this process, on a synthetic HTTP request whose bodies are two pipes. It takes the
+/// same transport and pipeline as a call from the network, so the gateway cannot bypass a stage.
 /// </summary>
 sealed class InProcessCall
     : IHttpResponseBodyFeature,
@@ -20,10 +18,7 @@ sealed class InProcessCall
         IHttpRequestLifetimeFeature,
         IAsyncDisposable
 {
-    const int PrefixBytes = 5;
-
-    readonly MethodDescriptor method;
-    readonly DefaultHttpContext context;
+    readonly RpcCall call;
     readonly InnerResponse response = new();
     readonly CancellationTokenSource aborted;
 
@@ -32,26 +27,23 @@ sealed class InProcessCall
     readonly Pipe responses = new(new PipeOptions(useSynchronizationContext: false));
     readonly Task running;
 
-    InProcessCall(HttpContext outer, RequestDelegate grpc, MethodDescriptor method)
+    InProcessCall(HttpContext outer, GrpcEndpoint grpc, RpcMethod method)
     {
-        this.method = method;
         aborted = CancellationTokenSource.CreateLinkedTokenSource(outer.RequestAborted);
-        context = new(Features(outer));
-        if (AuditedCall.Of(outer) is { } audited)
-            audited.IsPassedOn = true;
-        Address(context.Request, outer.Request);
+        call = new(new DefaultHttpContext(Features(outer)), method) { IsViaGateway = true };
+        AuditedCall.Of(outer)?.IsPassedOn = true;
+        Address(call.Http.Request, outer.Request);
         running = RunAsync(grpc);
     }
 
-    public static InProcessCall Start(HttpContext outer, RequestDelegate grpc, MethodDescriptor method) =>
+    public static InProcessCall Start(HttpContext outer, GrpcEndpoint grpc, RpcMethod method) =>
         new(outer, grpc, method);
-
-    public static bool Is(HttpContext http) => http.Features.Get<IHttpResponseBodyFeature>() is InProcessCall;
 
     /// <summary>Sends one message.</summary>
     public async ValueTask WriteAsync(IMessage request)
     {
-        Write(request);
+        GrpcFrame.WritePrefix(requests.Writer, request.CalculateSize());
+        request.WriteTo((IBufferWriter<byte>)requests.Writer);
         await requests.Writer.FlushAsync();
     }
 
@@ -82,10 +74,9 @@ sealed class InProcessCall
         while (true)
         {
             var read = await responses.Reader.ReadAsync();
-            var isThere = read.Buffer.Length >= PrefixBytes;
-            long? size = isThere ? SizeIn(read.Buffer) : null;
-            responses.Reader.AdvanceTo(read.Buffer.Start, isThere ? read.Buffer.Start : read.Buffer.End);
-            if (isThere || read.IsCompleted)
+            var size = GrpcFrame.PayloadBytes(read.Buffer);
+            responses.Reader.AdvanceTo(read.Buffer.Start, size is null ? read.Buffer.End : read.Buffer.Start);
+            if (size is not null || read.IsCompleted)
                 return size;
         }
     }
@@ -94,7 +85,7 @@ sealed class InProcessCall
     public async ValueTask<bool> CopyAsync(LargeResponse response, CancellationToken cancellationToken)
     {
         var read = await responses.Reader.ReadAsync(cancellationToken);
-        responses.Reader.AdvanceTo(read.Buffer.GetPosition(PrefixBytes));
+        responses.Reader.AdvanceTo(read.Buffer.GetPosition(GrpcFrame.PrefixBytes));
         response.Begin();
         while (!response.IsComplete)
         {
@@ -113,15 +104,7 @@ sealed class InProcessCall
     public async Task<Status> StatusAsync()
     {
         await running;
-        var code = Trailers["grpc-status"].ToString() is { Length: > 0 } trailer
-            ? trailer
-            : context.Response.Headers["grpc-status"].ToString();
-        var text = Trailers["grpc-message"].ToString() is { Length: > 0 } detail
-            ? detail
-            : context.Response.Headers["grpc-message"].ToString();
-        return int.TryParse(code, out var number)
-            ? new((StatusCode)number, Uri.UnescapeDataString(text))
-            : new(StatusCode.Cancelled, "the call was cut short");
+        return call.Status;
     }
 
     /// <summary>As a client that has gone.</summary>
@@ -151,11 +134,11 @@ sealed class InProcessCall
         }
     }
 
-    async Task RunAsync(RequestDelegate grpc)
+    async Task RunAsync(GrpcEndpoint grpc)
     {
         try
         {
-            await grpc(context);
+            await grpc.ServeAsync(call);
         }
         catch (Exception) when (aborted.IsCancellationRequested)
         {
@@ -185,8 +168,7 @@ sealed class InProcessCall
 
     /// <summary>
     /// Metadata comes from headers as grpc-gateway takes them: `Authorization` by its name and whatever starts with
-    /// `Grpc-Metadata-`. A certificate does not come along: to etcd the gateway is nobody's certificate either
-    ///.
+    /// `Grpc-Metadata-`. A certificate does not come along: to etcd the gateway is nobody's certificate either.
     /// </summary>
     void Address(HttpRequest request, HttpRequest outer)
     {
@@ -195,7 +177,7 @@ sealed class InProcessCall
         request.Protocol = HttpProtocol.Http2;
         request.Scheme = outer.Scheme;
         request.Headers.Host = outer.Headers.Host;
-        request.Path = $"/{method.Service.FullName}/{method.Name}";
+        request.Path = call.Method.Path;
         foreach (var (name, value) in outer.Headers)
         {
             if (name.StartsWith(Metadata, StringComparison.OrdinalIgnoreCase) && name.Length > Metadata.Length)
@@ -206,37 +188,17 @@ sealed class InProcessCall
         if (outer.Headers.Authorization is [var token, ..])
             request.Headers.Authorization = token ?? "";
         // Last: whatever the headers say, this is a call of gRPC, and checked and told as one.
-        request.ContentType = "application/grpc";
+        request.ContentType = GrpcHeaders.ContentType;
         request.Headers.TE = "trailers";
-    }
-
-    void Write(IMessage request)
-    {
-        var size = request.CalculateSize();
-        var span = requests.Writer.GetSpan(PrefixBytes);
-        span[0] = 0;
-        BinaryPrimitives.WriteUInt32BigEndian(span[1..], (uint)size);
-        requests.Writer.Advance(PrefixBytes);
-        request.WriteTo((IBufferWriter<byte>)requests.Writer);
     }
 
     IMessage? TryRead(ref ReadOnlySequence<byte> buffer)
     {
-        if (buffer.Length < PrefixBytes)
+        if (GrpcFrame.PayloadBytes(buffer) is not { } size || buffer.Length < GrpcFrame.PrefixBytes + size)
             return null;
-        var size = SizeIn(buffer);
-        if (buffer.Length < PrefixBytes + size)
-            return null;
-        var message = method.OutputType.Parser.ParseFrom(buffer.Slice(PrefixBytes, size));
-        buffer = buffer.Slice(PrefixBytes + size);
+        var message = call.Method.Descriptor.OutputType.Parser.ParseFrom(buffer.Slice(GrpcFrame.PrefixBytes, size));
+        buffer = buffer.Slice(GrpcFrame.PrefixBytes + size);
         return message;
-    }
-
-    static uint SizeIn(in ReadOnlySequence<byte> buffer)
-    {
-        Span<byte> prefix = stackalloc byte[PrefixBytes];
-        buffer.Slice(0, PrefixBytes).CopyTo(prefix);
-        return BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
     }
 
     PipeReader IRequestBodyPipeFeature.Reader => requests.Reader;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -12,19 +11,14 @@ namespace Store.Server;
 /// line for each. Patroni, APISIX and shell scripts know nothing else. A call goes into the gRPC endpoint of this
 /// process (<see cref="InProcessCall"/>), not over a socket as in etcd.
 /// </summary>
-/// <param name="grpc">Serves a gRPC call.</param>
-sealed class JsonGateway(RequestDelegate grpc, GatewayLimits bounds)
+sealed class JsonGateway(MethodTable methods, GrpcEndpoint grpc, GatewayLimits bounds)
 {
     /// <summary>Responses above this size are never held whole.</summary>
     const int WholeBytesMax = 1 << 20;
 
     readonly SendTimeout sendTimeout = bounds.Flow.SendTimeout;
 
-    /// <summary>The middleware.</summary>
-    public Task InvokeAsync(HttpContext http, RequestDelegate next) =>
-        GatewayRoutes.IsGateway(http.Request.Path.Value!) ? ServeAsync(http) : next(http);
-
-    async Task ServeAsync(HttpContext http)
+    public async Task ServeAsync(HttpContext http)
     {
         try
         {
@@ -49,19 +43,19 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayLimits bounds)
 
     Task RouteAsync(HttpContext http)
     {
-        if (GatewayRoutes.Find(http.Request.Path.Value!) is not { } method)
+        if (methods.FindRoute(http.Request.Path.Value!) is not { } method)
             return RefuseAsync(http, new(StatusCode.NotFound, "Not Found"));
-        if (http.WebSockets.IsWebSocketRequest && method.IsServerStreaming)
+        if (http.WebSockets.IsWebSocketRequest && method.Type != MethodType.Unary)
             return GatewayWebSocket.ServeAsync(http, new(grpc, method, bounds));
         if (!HttpMethods.IsPost(http.Request.Method))
             return RefuseAsync(http, new(StatusCode.Unimplemented, "Method Not Allowed"));
-        return method.IsServerStreaming ? StreamAsync(http, method) : CallAsync(http, method);
+        return method.Type != MethodType.Unary ? StreamAsync(http, method) : CallAsync(http, method);
     }
 
-    async Task CallAsync(HttpContext http, MethodDescriptor method)
+    async Task CallAsync(HttpContext http, RpcMethod method)
     {
         using var values = bounds.ValuesOf(http, http.Request.BodyReader);
-        var requests = new GatewayRequests(method, values, bounds);
+        var requests = new GatewayRequests(method.Descriptor, values, bounds);
         var (request, problem) = await requests.FirstAsync(http);
         if (problem is { } wrong)
         {
@@ -77,7 +71,12 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayLimits bounds)
         {
             Begin(http);
             // What broke off cannot be told any more, but by the missing end.
-            using var large = new LargeResponse(method.OutputType, size, http.Response.BodyWriter, sendTimeout);
+            using var large = new LargeResponse(
+                method.Descriptor.OutputType,
+                size,
+                http.Response.BodyWriter,
+                sendTimeout
+            );
             if (await call.CopyAsync(large, http.RequestAborted))
                 await call.StatusAsync();
             else
@@ -100,13 +99,13 @@ sealed class JsonGateway(RequestDelegate grpc, GatewayLimits bounds)
     /// <summary>Memory for the message, or for its largest row, and for the same as JSON until the client has read
     /// it.</summary>
     ValueTask<FairLimiter.Permit> HoldAsync(HttpContext http, long? bytes) =>
-        bytes is > UnaryEndpoint.ShortMessageBytes and var size
+        bytes is > GrpcFrame.SmallMessageBytes and var size
             ? bounds
                 .Flow.Bytes.Json.For(http)
                 .AcquireAsync(http.RequestAborted, 3 * Math.Min(size, WholeBytesMax * 3 / 2))
             : default;
 
-    async Task StreamAsync(HttpContext http, MethodDescriptor method)
+    async Task StreamAsync(HttpContext http, RpcMethod method)
     {
         var stream = new GatewayStream(grpc, method, bounds);
         var status = await stream.RunAsync(http, http.Request.BodyReader, async (line, told) =>

@@ -54,7 +54,7 @@ sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProvider ti
                 // A timer of the value before may have come too late.
                 if (read.IsCanceled && timer is not null && time.GetElapsedTime(started) >= limits.Time)
                     throw new TimeoutException($"the request did not arrive within {limits.Time.TotalSeconds} s");
-                if (isHeld || progress.Seen <= UnaryEndpoint.ShortMessageBytes)
+                if (isHeld || progress.Seen <= GrpcFrame.SmallMessageBytes)
                     continue;
                 (memory, isHeld) = (await Turns.AcquireAsync(cancellationToken, limits.Bytes), true);
                 // The client could not hurry meanwhile.

@@ -6,9 +6,8 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>
-/// What etcd does with every plain HTTP request before it is served: foreign host names (`--host-whitelist`),
-/// certificates that the gateway does not take for a login, the headers of CORS (`--cors`), and OPTIONS. Beyond etcd it
-/// keeps pages of other sites from the gateway (<see cref="CrossSiteGuard"/>).
+/// Applies etcd's policies to plain HTTP requests: --host-whitelist, --cors, OPTIONS, and the rejection of named client
+/// certificates at the gateway. Unlike etcd, it also blocks cross-site requests (<see cref="CrossSiteGuard"/>).
 /// </summary>
 sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard guard, AccessControl access)
 {
@@ -17,16 +16,12 @@ sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard guard, Acc
     readonly FrozenSet<string> origins = options.Origins.ToFrozenSet(StringComparer.Ordinal);
     readonly FrozenSet<string> hosts = options.Hosts.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Null without --require-auth.</summary>
-    public AuthRequirement? AuthRequirement { get; init; }
-
     /// <summary>Responds with 401 or 403 unless the caller is root or the member serves anonymous clients.</summary>
     public async Task RequireRootAsync(HttpContext http, RequestDelegate next)
     {
-        var error =
-            access.IsOff && AuthRequirement?.Rejection(http) is not null
-                ? StoreError.UserEmpty
-                : (await access.AdmitAsync(http, RequiredAccess.Administrative)).Error;
+        var error = access.SetupRejection(http) is not null
+            ? StoreError.UserEmpty
+            : (await access.AdmitAsync(http, RequiredAccess.Administrative)).Error;
         if (error == StoreError.None)
         {
             await next(http);
@@ -46,8 +41,6 @@ sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard guard, Acc
 
     public Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
-        if (UnaryEndpoint.IsGrpc(http.Request))
-            return next(http);
         if (!IsHere(http))
             return PlainResponse.WriteAsync(
                 http,
@@ -56,7 +49,7 @@ sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard guard, Acc
                 $"the host name {CrossSiteGuard.HostOf(http.Request).Host} is none of --host-whitelist\n"
             );
 
-        if (GatewayRoutes.IsGateway(http.Request.Path.Value!))
+        if (GatewayPaths.Contains(http.Request.Path.Value!))
         {
             if (guard.Refusal(http) is { } reason)
                 return PlainResponse.WriteAsync(http, StatusCodes.Status403Forbidden, PlainResponse.Text, reason);

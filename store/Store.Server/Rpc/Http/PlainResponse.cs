@@ -41,6 +41,9 @@ static class PlainResponse
         }
     }
 
+    public static Task NotFoundAsync(HttpContext http) =>
+        WriteAsync(http, StatusCodes.Status404NotFound, Text, "404 page not found\n");
+
     /// <summary>False: another method was answered, as etcd does.</summary>
     public static async ValueTask<bool> AcceptGetAsync(HttpContext http)
     {

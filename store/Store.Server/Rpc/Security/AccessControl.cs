@@ -4,192 +4,114 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>
-/// The door: who calls, by token or by certificate, and whether they may. While authentication is off
-/// nobody is asked, and it costs one look at the view. Commands that pass carry who asked and are asked about again
-/// when they are applied.
-/// </summary>
-public sealed class AccessControl
+/// <summary>Authenticates callers by token or client certificate, and checks their permissions.</summary>
+/// <param name="usesCertificates">A client without a token is the user that its verified certificate names.</param>
+/// <param name="requirement">Null without --require-auth.</param>
+sealed class AccessControl(INode node, ITokens tokens, bool usesCertificates, AuthRequirement? requirement)
 {
-    readonly INode loop;
-    readonly ITokens tokens;
-    readonly bool certificatesCount;
-    readonly bool isAudited;
+    /// <summary>Leases per query to the replica thread, which blocks all writes meanwhile.</summary>
+    const int LeasesPerCheck = 1_000;
 
-    /// <param name="certificatesCount">Clients without a token are who their verified certificate says.</param>
-    internal AccessControl(INode loop, ITokens tokens, bool certificatesCount, bool isAudited = false)
+    public StreamAuthorizations Streams { get; } = StreamAuthorizations.Of(node);
+
+    public bool IsOff => !node.View.Auth.Enabled;
+
+    /// <summary>Returns why --require-auth rejects the request before authentication is enabled, or null.</summary>
+    public Status? SetupRejection(HttpContext http) =>
+        requirement is not null && IsOff ? requirement.Rejection(http) : null;
+
+    /// <summary>Whether the client certificate would name the user if this were a gRPC call.</summary>
+    public bool IsNamedByCertificate(HttpContext http) =>
+        usesCertificates && !IsOff && http.Features.Get<ClientCertificateName>() is { CommonName.Length: > 0 };
+
+    /// <summary>Whether users or roles have changed since the caller was authenticated.</summary>
+    public bool IsOutdated(Credentials caller) => !caller.IsNobody && caller.Revision < node.View.Auth.Revision;
+
+    /// <summary>Authenticates and authorizes in one step.</summary>
+    public async ValueTask<Bearer> AdmitAsync(HttpContext http, RequiredAccess required)
     {
-        (this.loop, this.tokens, this.certificatesCount, this.isAudited) = (loop, tokens, certificatesCount, isAudited);
-        Streams = StreamAuthorizations.Of(loop);
+        var caller = IsOff ? Bearer.Nobody : await AuthenticateAsync(http);
+        return caller.Error != StoreError.None ? caller : await AuthorizeAsync(http, caller.Credentials, required);
     }
 
-    internal StreamAuthorizations Streams { get; }
-
-    public bool IsOff => !loop.View.Auth.Enabled;
-
-    /// <summary>Whether the caller's certificate would name its user, were this a call of gRPC.</summary>
-    internal bool IsNamedByCertificate(HttpContext http) =>
-        certificatesCount && !IsOff && http.Features.Get<ClientCertificateName>() is { CommonName.Length: > 0 };
-
-    /// <summary>Returns the caller's credentials, or the reason why the request is denied.</summary>
-    internal async ValueTask<Bearer> AdmitAsync(HttpContext http, RequiredAccess required)
+    /// <summary>Fails for an invalid token. A caller without a token or certificate is anonymous.</summary>
+    public async ValueTask<Bearer> AuthenticateAsync(HttpContext http)
     {
-        if (required.Kind == AccessKind.Open)
-            return Bearer.Nobody;
-        if (loop.View.Auth is { Enabled: false } disabled)
-            return new() { Checked = disabled };
-        var bearer = await IdentifyAsync(http);
-        if (bearer.Error != StoreError.None)
-            return bearer;
-        var admitted = await CheckAsync(http, bearer.Credentials, required);
-        if (admitted.Error == StoreError.None)
-            return Audit(http, admitted);
-        // This member may lag behind: (1) another grants the permission; (2) its user comes here before that was
-        // applied here.
-        if (await loop.ReadIndexAsync(http.RequestAborted) != StoreError.None)
-            return admitted;
-        if (bearer.Credentials.IsNobody)
-            return admitted;
-        bearer = await IdentifyAsync(http);
-        return bearer.Error != StoreError.None
-            ? bearer
-            : Audit(http, await CheckAsync(http, bearer.Credentials, required));
-    }
-
-    Bearer Audit(HttpContext http, Bearer bearer)
-    {
-        if (isAudited && bearer.Error == StoreError.None)
-            AuditedCall.Of(http)?.IsAuthorized = true;
-        return bearer;
-    }
-
-    /// <summary>Admits one request of a stream. The stream ends when the caller loses this access.</summary>
-    internal async ValueTask<Bearer> AdmitToStreamAsync(HttpContext http, RequiredAccess required)
-    {
-        var bearer = await AdmitAsync(http, required);
-        if (bearer.Error != StoreError.None)
-            return bearer;
-        http.Features.Get<StreamAuthorization>()?.Grant(bearer);
-        StreamRequests.LetIn(http, bearer.Credentials);
-        return bearer;
-    }
-
-    /// <summary>Lets the call in, with who asks, or answers why not. What was read outside the log counts only when
-    /// users and roles are still the same afterwards.</summary>
-    internal async ValueTask<RpcResult> PassAsync(
-        HttpContext http,
-        Guard guard,
-        Func<RpcCall, ValueTask<RpcResult>> call
-    )
-    {
-        var bearer = await (
-            guard.ReadsToken && guard.Required.Kind == AccessKind.Open && !IsOff
-                ? IdentifyAsync(http)
-                : AdmitAsync(http, guard.Required)
-        );
-        if (bearer.Error != StoreError.None)
-            return bearer.Error;
-        var answer = await call(new(http, bearer.Credentials));
-        if (!guard.Reads || answer.Failed || Recheck(bearer.Credentials) == StoreError.None)
-            return answer;
-        answer.Release();
-        return Recheck(bearer.Credentials);
-    }
-
-    /// <summary>No log takes such a request, whoever asks, and whether they may is not looked at, as in etcd; but a
-    /// token that nobody was given is refused before.</summary>
-    internal async ValueTask<RpcResult> RefuseTooLargeAsync(HttpContext http) =>
-        await IdentifyAsync(http) is { Error: not StoreError.None and var error } ? error : StoreError.RequestTooLarge;
-
-    /// <summary>For streams, which can only end with an exception.</summary>
-    internal async Task<Bearer> RequireAsync(ServerCallContext context, RequiredAccess required)
-    {
-        var http = context.GetHttpContext();
-        var bearer = await AdmitToStreamAsync(http, required);
-        if (bearer.Error != StoreError.None)
-            throw StatusMapping.ToException(bearer.Error);
-        if (isAudited)
-            AuditedCall.Of(http)?.LetIn();
-        return bearer;
-    }
-
-    /// <summary>AuthRevisionOld when users or roles have changed since the caller was admitted: what was read meanwhile
-    /// must not go out.</summary>
-    StoreError Recheck(Credentials who) =>
-        who.IsNobody || who.Revision >= loop.View.Auth.Revision ? StoreError.None : StoreError.AuthRevisionOld;
-
-    async ValueTask<Bearer> IdentifyAsync(HttpContext http)
-    {
-        var bearer = await FindAsync(http);
-        if (isAudited && AuditedCall.Of(http) is { } call)
-            (call.User, call.IsAuthorized) = (bearer.Credentials.User ?? "", false);
-        return bearer;
-    }
-
-    async ValueTask<Bearer> FindAsync(HttpContext http)
-    {
-        if (TokenOf(http.Request.Headers) is { } token)
+        var caller = Bearer.Nobody;
+        if (GrpcHeaders.TokenOf(http.Request.Headers) is { } token)
         {
-            var bearer = await tokens.IdentifyAsync(token, http.RequestAborted);
-            if (bearer is { Error: StoreError.None, Credentials.User: { } user })
+            caller = await tokens.IdentifyAsync(token, http.RequestAborted);
+            if (caller is { Error: StoreError.None, Credentials.User: { } user })
                 http.Features.Get<ClientConnection>()?.Identified(token, user);
-            return bearer;
         }
-        return certificatesCount && CommonNameOf(http) is { Length: > 0 } name
-            ? new(StoreError.None, new(name, loop.View.Auth.Revision))
-            : Bearer.Nobody;
+        else if (usesCertificates && CommonNameOf(http) is { Length: > 0 } name)
+            caller = new(StoreError.None, new(name, node.View.Auth.Revision));
+        if (AuditedCall.Of(http) is { } audited)
+            (audited.User, audited.IsAuthorized) = (caller.Credentials.User ?? "", false);
+        return caller;
     }
 
-    async ValueTask<Bearer> CheckAsync(HttpContext http, Credentials who, RequiredAccess required)
+    /// <summary>Returns the credentials that were granted the permission, or the reason for the denial.</summary>
+    public async ValueTask<Bearer> AuthorizeAsync(HttpContext http, Credentials caller, RequiredAccess required)
     {
-        var auth = loop.View.Auth;
-        // Asked here alone: what is in the log already has to come to the same on members of earlier versions.
-        if (required.WritesLeases && auth.Enabled && auth.OnlyBacksUp(who.User))
-            return new(StoreError.PermissionDenied, who);
+        if (node.View.Auth is { Enabled: false } disabled)
+            return new() { Checked = disabled };
+        if (required.Kind == AccessKind.Open)
+            return new(StoreError.None, caller);
+        var result = await CheckAsync(http, caller, required);
+        // The permission may have been granted through another member, and not yet be applied here.
+        if (
+            result.Error != StoreError.None
+            && await node.ReadIndexAsync(http.RequestAborted) == StoreError.None
+            && !caller.IsNobody
+        )
+        {
+            result = await AuthenticateAsync(http);
+            if (result.Error == StoreError.None)
+                result = await CheckAsync(http, result.Credentials, required);
+        }
+        if (result.Error == StoreError.None)
+            AuditedCall.Of(http)?.IsAuthorized = true;
+        return result;
+    }
+
+    async ValueTask<Bearer> CheckAsync(HttpContext http, Credentials caller, RequiredAccess required)
+    {
+        var auth = node.View.Auth;
+        if (required.WritesLeases && auth.Enabled && auth.OnlyBacksUp(caller.User))
+            return new(StoreError.PermissionDenied, caller);
         if (required.Leases.IsEmpty || !auth.Enabled)
         {
-            var error = Authorization.Check(auth, who, required, static _ => null);
+            var error = Authorization.Check(auth, caller, required, static _ => null);
             if (error == StoreError.None && required.EveryLease)
-                error = await CheckEveryLeaseAsync(http, who);
-            return new(error, who) { Checked = auth };
+                error = await CheckEveryLeaseAsync(http, caller);
+            return new(error, caller) { Checked = auth };
         }
-        // Attachments are the loop's own.
-        return await loop.ReadLeasesAsync(leases =>
+        // Only the replica thread knows which keys are attached to a lease.
+        return await node.ReadLeasesAsync(leases =>
         {
             var now = leases.View.Auth;
-            return new Bearer(Authorization.Check(now, who, required, leases.Find), who) { Checked = now };
+            return new Bearer(Authorization.Check(now, caller, required, leases.Find), caller) { Checked = now };
         });
     }
 
-    /// <summary>Any user may grant as many as the quota holds.</summary>
-    async ValueTask<StoreError> CheckEveryLeaseAsync(HttpContext http, Credentials who)
+    async ValueTask<StoreError> CheckEveryLeaseAsync(HttpContext http, Credentials caller)
     {
-        using var view = loop.View.Pin();
-        foreach (var page in view.Leases.Select(lease => lease.Id).Chunk(LeaseService.PageMax))
+        using var view = node.View.Pin();
+        foreach (var page in view.Leases.Select(lease => lease.Id).Chunk(LeasesPerCheck))
         {
-            var bearer = await CheckAsync(http, who, RequiredAccess.ReadLeases(page));
-            if (bearer.Error != StoreError.None)
-                return bearer.Error;
+            var result = await CheckAsync(http, caller, RequiredAccess.ReadLeases(page));
+            if (result.Error != StoreError.None)
+                return result.Error;
             http.RequestAborted.ThrowIfCancellationRequested();
         }
         return StoreError.None;
     }
 
-    /// <summary>etcd's clients send "token"; the JSON gateway passes on "authorization".</summary>
-    internal static string? TokenOf(IHeaderDictionary headers)
-    {
-        const string scheme = "Bearer ";
-        if (headers.TryGetValue("token", out var token) && token.Count > 0)
-            return token[0];
-        if (!headers.TryGetValue("authorization", out var authorization) || authorization.Count == 0)
-            return null;
-        var text = authorization[0] ?? "";
-        return text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase) ? text[scheme.Length..] : text;
-    }
-
-    /// <summary>Null behind a JSON gateway, here or elsewhere: the certificate is then the gateway's.</summary>
+    /// <summary>Null behind a JSON gateway, ours or an external one, because the certificate is the
+    /// gateway's.</summary>
     static string? CommonNameOf(HttpContext http) =>
-        !GatewayRoutes.IsGateway(http.Request.Path.Value!) && !http.Request.Headers.ContainsKey("grpcgateway-accept")
+        !GatewayPaths.Contains(http.Request.Path.Value!) && !http.Request.Headers.ContainsKey("grpcgateway-accept")
             ? http.Features.Get<ClientCertificateName>()?.CommonName
             : null;
 }

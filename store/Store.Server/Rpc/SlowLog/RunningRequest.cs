@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using System.Text;
-using Store.State;
 
 namespace Store.Server;
 
@@ -24,42 +22,17 @@ sealed class RunningRequest(RunningRequests.Group? home, int place) : IProposalT
     BegunSteps begun;
     int begunCount;
     long started;
-    long heldBytes;
+    KeyFinder? findKey;
 
     public string Path { get; private set; } = "";
 
     public Client Client { get; private set; } = Client.Anonymous;
 
-    /// <summary>The account of the request's connection; null if it has none.</summary>
-    public ConnectionMemory? Memory { get; set; }
-
-    /// <summary>Charges the bytes to the client until the request ends. False if it holds its share already.</summary>
-    public bool TryHold(long bytes, MemoryUse use = MemoryUse.Request)
-    {
-        if (Memory?.TryAdd(bytes, use) == false)
-            return false;
-        heldBytes += bytes;
-        return true;
-    }
-
-    /// <summary>The same for memory that is allocated already.</summary>
-    public void Hold(long bytes)
-    {
-        Memory?.Add(bytes);
-        heldBytes += bytes;
-    }
-
-    public void ReleaseMemory()
-    {
-        Memory?.Add(-heldBytes);
-        (Memory, heldBytes) = (null, 0);
-    }
-
     /// <summary>Zero until the first bytes tell it.</summary>
     public long MessageBytes { get; set; }
 
     /// <summary>Zero until there is an answer.</summary>
-    public long AnswerBytes { get; set; }
+    public long ResponseBytes { get; set; }
 
     /// <summary>Zero before and after the call.</summary>
     public long Started => Volatile.Read(ref started);
@@ -84,11 +57,11 @@ sealed class RunningRequest(RunningRequests.Group? home, int place) : IProposalT
     /// <summary>When this member had no processor. Set once the request has ended, if it was slow.</summary>
     public TimeInterval Standstill { get; set; } = TimeInterval.None;
 
-    public void Begin(string path, Client client, long now)
+    public void Begin(string path, Client client, long now, KeyFinder? findKey = null)
     {
-        (Path, Client) = (path, client);
+        (Path, Client, this.findKey) = (path, client, findKey);
         (Write, Applying, Applied, Standstill) = (null, 0, 0, TimeInterval.None);
-        (MessageBytes, AnswerBytes, beginningLength) = (0, 0, 0);
+        (MessageBytes, ResponseBytes, beginningLength) = (0, 0, 0);
         begunCount = 0;
         Enter(RequestSteps.Receiving, now);
         Volatile.Write(ref started, now);
@@ -105,7 +78,7 @@ sealed class RunningRequest(RunningRequests.Group? home, int place) : IProposalT
     }
 
     /// <summary>Its client has more than its share: it waits until others of its requests are done.</summary>
-    public async ValueTask<T> TakeTurnAsync<T>(ValueTask<T> turn)
+    public async ValueTask<T> RecordWaitAsync<T>(ValueTask<T> turn)
     {
         if (turn.IsCompletedSuccessfully)
             return turn.Result;
@@ -133,7 +106,7 @@ sealed class RunningRequest(RunningRequests.Group? home, int place) : IProposalT
     }
 
     /// <summary>The first key that the request names, as text; empty where it names none.</summary>
-    public string Key => RequestKey.Of(Path, ((ReadOnlySpan<byte>)beginning)[..beginningLength]);
+    public string Key => findKey?.Invoke(((ReadOnlySpan<byte>)beginning)[..beginningLength]) ?? "";
 
     [InlineArray(BeginningBytes)]
     struct Beginning
@@ -151,68 +124,5 @@ sealed class RunningRequest(RunningRequests.Group? home, int place) : IProposalT
 /// <param name="At">A timestamp.</param>
 readonly record struct BegunStep(string Name, long At);
 
-/// <summary>Finds the key in the first bytes of an encoded request of etcdserverpb.KV.</summary>
-static class RequestKey
-{
-    const int LengthDelimited = 2;
-
-    /// <summary>Cut where the bytes end, with "..." behind it.</summary>
-    public static string Of(string path, ReadOnlySpan<byte> message) =>
-        path switch
-        {
-            "/etcdserverpb.KV/Range" or "/etcdserverpb.KV/Put" or "/etcdserverpb.KV/DeleteRange" => Text(
-                Field(message, 1)
-            ),
-            "/etcdserverpb.KV/Txn" => OfTxn(message),
-            _ => "",
-        };
-
-    /// <summary>Of the first comparison, or else of the first operation.</summary>
-    static string OfTxn(ReadOnlySpan<byte> txn)
-    {
-        const int Compare = 1,
-            Success = 2,
-            Failure = 3,
-            ComparedKey = 3,
-            NestedTxn = 4;
-        if (Field(txn, Compare).Bytes is { IsEmpty: false } compare)
-            return Text(Field(compare.Span, ComparedKey));
-        var operation = Field(txn, Success).Bytes;
-        if (operation.IsEmpty)
-            operation = Field(txn, Failure).Bytes;
-        // Which operation it is tells the field that it stands in. The key is the first field of each.
-        for (var kind = 1; kind < NestedTxn; kind++)
-        {
-            if (Field(operation.Span, kind).Bytes is { IsEmpty: false } request)
-                return Text(Field(request.Span, 1));
-        }
-        return Field(operation.Span, NestedTxn).Bytes is { IsEmpty: false } nested ? OfTxn(nested.Span) : "";
-    }
-
-    static string Text((ReadOnlyMemory<byte> Bytes, bool IsWhole) key) =>
-        key.Bytes.IsEmpty ? "" : Printable(key.Bytes.Span) + (key.IsWhole ? "" : "...");
-
-    static string Printable(ReadOnlySpan<byte> key)
-    {
-        var text = new StringBuilder();
-        foreach (var b in key)
-            _ = b is >= (byte)' ' and <= (byte)'~' ? text.Append((char)b) : text.Append($"\\x{b:x2}");
-        return text.ToString();
-    }
-
-    static (ReadOnlyMemory<byte> Bytes, bool IsWhole) Field(ReadOnlySpan<byte> message, int wanted)
-    {
-        while (Varint.TryRead(ref message, out var tag))
-        {
-            if (!Varint.TryRead(ref message, out var value))
-                break;
-            if ((tag & 7) != LengthDelimited)
-                continue;
-            var length = (int)Math.Min((ulong)message.Length, value);
-            if ((int)(tag >> 3) == wanted)
-                return (message[..length].ToArray(), (ulong)length == value);
-            message = message[length..];
-        }
-        return (default, true);
-    }
-}
+/// <summary>Returns the first key in the first bytes of an encoded request, as printable text.</summary>
+delegate string KeyFinder(ReadOnlySpan<byte> beginning);

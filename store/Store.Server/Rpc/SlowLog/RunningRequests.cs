@@ -19,10 +19,10 @@ sealed class RunningRequests
 
     readonly Group[] groups = [.. Enumerable.Range(0, Groups).Select(_ => new Group())];
 
-    public RunningRequest Enter(string path, Client client, long now)
+    public RunningRequest Enter(string path, Client client, long now, KeyFinder? findKey = null)
     {
         var request = Take() ?? new(null, 0);
-        request.Begin(path, client, now);
+        request.Begin(path, client, now, findKey);
         return request;
     }
 

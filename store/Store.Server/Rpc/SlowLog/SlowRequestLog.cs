@@ -5,19 +5,21 @@ using Store.Tls;
 
 namespace Store.Server;
 
-/// <summary>
-/// Says which requests were slow, and why (`--warning-unary-request-duration`, `--warning-apply-duration`), in the
-/// words of etcd with the steps behind them.
-/// </summary>
-sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger logger)
+/// <summary>The durations above which a request is logged.</summary>
+/// <param name="Apply">For applying a batch of log entries, or reading a range.</param>
+/// <param name="Request">For a whole unary call.</param>
+public sealed record SlowLogOptions(TimeSpan Apply, TimeSpan Request);
+
+/// <summary>Logs slow requests with etcd's messages, and adds the steps that took the time.</summary>
+sealed class SlowRequestLog(SlowLogOptions limits, TimeProvider time, ILogger logger)
 {
     readonly TokenBucket requests = TokenBucket.ForLogLines(time),
         reads = TokenBucket.ForLogLines(time);
 
-    /// <summary>Below it nothing is ever said.</summary>
-    public TimeSpan Least { get; } = limits.Apply < limits.Request ? limits.Apply : limits.Request;
+    /// <summary>Faster requests are never logged.</summary>
+    public TimeSpan Threshold { get; } = limits.Apply < limits.Request ? limits.Apply : limits.Request;
 
-    public void Tell(RunningRequest request, TimeSpan took, StatusCode code)
+    public void Report(RunningRequest request, TimeSpan took, StatusCode code)
     {
         var end = request.Started + (long)(took.TotalSeconds * Stopwatch.Frequency);
         var steps = RequestSteps.Of(request, end);
@@ -25,7 +27,7 @@ sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger l
             steps.Where(step => step.Name == RequestSteps.Reading).Sum(step => step.Took.Ticks)
         );
         if (reading > limits.Apply && reads.TryAcquire(out var suppressedReads))
-            Say(
+            Warn(
                 "SlowRange",
                 "apply request took too long",
                 [
@@ -33,13 +35,13 @@ sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger l
                     new("expected-duration", GoDuration.Format(limits.Apply)),
                     new("prefix", "read-only range "),
                     new("request", $"key:\"{request.Key}\" "),
-                    new("response", $"size:{request.AnswerBytes}"),
+                    new("response", $"size:{request.ResponseBytes}"),
                     new("suppressed", suppressedReads),
                 ]
             );
         if (took <= limits.Request || !requests.TryAcquire(out var suppressed))
             return;
-        Say(
+        Warn(
             "SlowRequest",
             "request stats",
             [
@@ -48,7 +50,7 @@ sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger l
                 new("remote", request.Client.Name),
                 new("response type", request.Path),
                 new("request size", request.MessageBytes),
-                new("response size", request.AnswerBytes),
+                new("response size", request.ResponseBytes),
                 new("request content", request.Key.Length > 0 ? $"key:\"{request.Key}\"" : ""),
                 new("code", code.ToString()),
                 new("steps", steps.Select(step => step.ToString())),
@@ -57,6 +59,6 @@ sealed class SlowRequestLog(SlownessOptions limits, TimeProvider time, ILogger l
         );
     }
 
-    void Say(string name, string message, KeyValuePair<string, object?>[] fields) =>
-        Log.Write(logger, LogLevel.Warning, name, message, fields);
+    void Warn(string name, string message, KeyValuePair<string, object?>[] fields) =>
+        logger.Log(LogLevel.Warning, new EventId(0, name), fields, null, (_, _) => message);
 }

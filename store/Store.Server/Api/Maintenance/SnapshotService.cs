@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Store.Protocol.Etcdserverpb;
 using Store.State;
@@ -15,62 +14,37 @@ namespace Store.Server;
 /// writes go on; then the SHA-256 of all that. What is held in memory is a page for each level of the
 /// file's trees, or a file of up to 16 MiB (<see cref="BoltImage"/>).
 /// </summary>
-public sealed class SnapshotStreams(
-    INode loop,
-    AccessControl access,
-    MemberIdentity identity,
-    LeaderLossMonitor leaderLoss,
-    IHostApplicationLifetime lifetime,
-    FlowController flow,
-    ILoggerFactory logging
-) : Maintenance.MaintenanceBase
+sealed class SnapshotService(INode loop, MemberIdentity identity, FlowController flow, ILogger logger)
 {
     public const int HashBytes = SHA256.HashSizeInBytes;
     const int BlobBytes = 32 * 1024;
 
-    readonly ILogger logger = logging.CreateLogger("Store.Requests");
-
-    public override async Task Snapshot(
+    public async Task SnapshotAsync(
         SnapshotRequest request,
         IServerStreamWriter<SnapshotResponse> responseStream,
-        ServerCallContext context
+        RpcCall call
     )
     {
         var started = Stopwatch.GetTimestamp();
-        using var client = StreamScope.Open(context, loop, access, leaderLoss, lifetime, servedByLearners: true);
-        await access.RequireAsync(context, RequiredAccess.BackUp);
-        try
-        {
-            using var turn = await flow.Work.Snapshots.For(context.GetHttpContext()).AcquireAsync(client.Ended);
-            using var view = flow.PinnedViews.Pin(loop, context.GetHttpContext());
-            client.Authorization.Require();
-            var buckets = EtcdBackend.Of(view);
-            // Reads everything once: not on the connection's turn.
-            using var layout = await Task.Run(
-                () => BoltImage.Measure(buckets, client.Ended, flow.SnapshotBufferBytes),
-                client.Ended
-            );
-            var header = identity.Header(view.View.Revision, loop.Status);
-            var (total, size) = (layout.SizeBytes, ByteSize.Of(layout.SizeBytes));
-            MaintenanceLog.DatabaseSending(logger, total, size);
-            await SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, left) =>
-                flow.SnapshotSendTimeout.SendAsync(
-                    responseStream.WriteAsync(Response(header, blob, left), client.Ended)
-                )
-            );
-            MaintenanceLog.ChecksumSending(logger, total, HashBytes);
-            var took = Stopwatch.GetElapsedTime(started);
-            MaintenanceMetrics.SnapshotSeconds.Record(took.TotalSeconds);
-            MaintenanceLog.DatabaseSent(logger, total, size, GoDuration.Format(took));
-        }
-        catch (OperationCanceledException) when (client.Ended.IsCancellationRequested)
-        {
-            throw StatusMapping.ToException(
-                context.CancellationToken.IsCancellationRequested
-                    ? StoreError.RequestCanceled
-                    : client.WhyEnded ?? StoreError.RequestCanceled
-            );
-        }
+        using var turn = await call.AcquireAsync(flow.Work.Snapshots);
+        using var view = flow.PinnedViews.Pin(loop, call.Http);
+        call.Stream!.ThrowIfRevoked();
+        var buckets = EtcdBackend.Of(view);
+        // Reads everything once: not on the connection's turn.
+        using var layout = await Task.Run(
+            () => BoltImage.Measure(buckets, call.Aborted, flow.SnapshotBufferBytes),
+            call.Aborted
+        );
+        var header = identity.Header(view.View.Revision, loop.Status);
+        var (total, size) = (layout.SizeBytes, ByteSize.Of(layout.SizeBytes));
+        MaintenanceLog.DatabaseSending(logger, total, size);
+        await SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, left) =>
+            flow.SnapshotSendTimeout.SendAsync(responseStream.WriteAsync(Response(header, blob, left), call.Aborted))
+        );
+        MaintenanceLog.ChecksumSending(logger, total, HashBytes);
+        var took = Stopwatch.GetElapsedTime(started);
+        MaintenanceMetrics.SnapshotSeconds.Record(took.TotalSeconds);
+        MaintenanceLog.DatabaseSent(logger, total, size, GoDuration.Format(took));
     }
 
     /// <summary>The pieces in blobs of one size, then their hash.</summary>

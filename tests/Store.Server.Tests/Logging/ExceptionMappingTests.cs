@@ -1,19 +1,22 @@
 using System.Diagnostics;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Store.Tls;
 using Xunit;
 
 namespace Store.Server.Tests;
 
-public sealed class FailedRequestsTests
+public sealed class ExceptionMappingTests
 {
     [Fact]
     public void A_request_that_keeps_failing_cannot_flood_the_log()
     {
         var (logger, start) = (new CountingLogger(), Stopwatch.GetTimestamp());
+        var exceptions = new ExceptionMapping(node: null!, logger);
+        var call = new RpcCall(new DefaultHttpContext(), MethodRows.Table.Methods[0]);
 
         for (var i = 0; i < 10 * TokenBucket.LogBurst; i++)
-            FailedRequests.StatusOf(new InvalidOperationException(), "Put", loop: null!, logger);
+            exceptions.Handle(call, new InvalidOperationException());
 
         Assert.InRange(logger.Lines, 1, TokenBucket.LogBurst + (int)Stopwatch.GetElapsedTime(start).TotalSeconds + 1);
     }

@@ -1,0 +1,22 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace Store.Server.Tests;
+
+/// <summary>The method table without a member. Its columns can be read, but its handlers cannot be called.</summary>
+static class MethodRows
+{
+    public static MethodTable Table { get; } =
+        new([
+            .. from type in new[] { typeof(EtcdMethods), typeof(HistoryMethods) }
+            from rows in type.GetMethods(BindingFlags.Public | BindingFlags.Static)
+            where rows.Name == "Rows"
+            let services = rows.GetParameters()
+                .Select(each => RuntimeHelpers.GetUninitializedObject(each.ParameterType))
+            from row in (RpcMethod[])rows.Invoke(null, [.. services])!
+            select row,
+        ]);
+
+    public static IEnumerable<string> GatewayPaths =>
+        Table.Methods.SelectMany(row => row.Routes).Select(route => "/v3/" + route);
+}

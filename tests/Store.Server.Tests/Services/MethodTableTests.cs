@@ -1,0 +1,200 @@
+using System.Collections;
+using System.Reflection;
+using System.Text.Json;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+using Grpc.Net.Client;
+using LocalCluster;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+
+namespace Store.Server.Tests;
+
+/// <summary>Walks the method table, and calls every row on every kind of listener that serves it.</summary>
+public sealed class MethodTableTests : IDisposable
+{
+    const string Anonymous = "etcdserver: user name is empty";
+
+    readonly string folder = Directory.CreateTempSubdirectory("methods-").FullName;
+    readonly HttpClient http = new();
+
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    static IEnumerable<RpcMethod> Rows => MethodRows.Table.Methods;
+
+    [Fact]
+    public void Every_RPC_of_the_proto_files_has_a_row()
+    {
+        var declared = typeof(RpcReflection)
+            .Assembly.GetTypes()
+            .Select(type => type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static))
+            .Where(property => property?.PropertyType == typeof(FileDescriptor))
+            .Select(property => (FileDescriptor)property!.GetValue(null)!)
+            .Append(Grpc.Reflection.V1.ReflectionReflection.Descriptor)
+            .Append(Grpc.Reflection.V1Alpha.ReflectionReflection.Descriptor)
+            .SelectMany(file => file.Services)
+            .SelectMany(service => service.Methods);
+        Assert.Equal(
+            declared.Select(method => method.FullName).Order(),
+            Rows.Select(row => row.Descriptor.FullName).Order()
+        );
+    }
+
+    /// <summary>Both are security decisions, so a change has to be made here as well.</summary>
+    [Fact]
+    public void Only_the_expected_rows_are_public_or_not_audited()
+    {
+        string[] health = ["Health/Check", "Health/Watch"];
+        Assert.Equal(health, Names(row => row.Audit == AuditPolicy.None));
+        Assert.Equal(
+            ["Auth/AuthStatus", "Auth/Authenticate", .. health, "ServerReflection/ServerReflectionInfo"],
+            Names(row => row.Access == AccessRule.Public)
+        );
+
+        static IEnumerable<string> Names(Func<RpcMethod, bool> filter) =>
+            Rows.Where(filter)
+                .Select(row => $"{row.Descriptor.Service.Name}/{row.Descriptor.Name}")
+                .Distinct()
+                .Order(StringComparer.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_method_is_denied_without_credentials_unless_its_row_is_public(bool separateHttpPort)
+    {
+        var (flags, httpUrl) = ListenerFlags(separateHttpPort);
+        await using var store = await GuardedStore.StartAsync(flags);
+        var wrong = new List<string>();
+        foreach (var row in Rows)
+        {
+            var request = Sample(row.Descriptor.InputType);
+            Check(row, row.Path, await CallAsync(store.Channel, row, request, Token));
+            foreach (var route in row.Routes)
+                Check(row, route, await PostAsync(httpUrl ?? store.Process.Url, route, request, Token));
+        }
+        Assert.Empty(wrong);
+
+        void Check(RpcMethod row, string path, string outcome)
+        {
+            if (outcome.Contains(Anonymous, StringComparison.Ordinal) == (row.Access == AccessRule.Public))
+                wrong.Add($"{path}: {outcome}");
+        }
+    }
+
+    /// <summary>Authentication is disabled here, because lines for denied calls are rate limited.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_method_is_audited_unless_its_row_says_otherwise(bool separateHttpPort)
+    {
+        var (flags, httpUrl) = ListenerFlags(separateHttpPort);
+        var path = Path.Combine(folder, "audit.log");
+        await using var store = await StoreUnderTest.StartAsync(
+            Token,
+            [.. flags, "--bcrypt-cost=4", $"--audit-log-path={path}"]
+        );
+        using var channel = GrpcChannel.ForAddress(store.Url);
+        var expected = new List<string>();
+        // Some calls block, such as a second Lock. They are audited when they are canceled.
+        using var blocked = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        var calls = new List<Task>();
+        foreach (var row in Rows)
+        {
+            var empty = row.Parser.ParseFrom(ByteString.Empty);
+            calls.Add(CallAsync(channel, row, empty, blocked.Token));
+            calls.AddRange(row.Routes.Select(route => PostAsync(httpUrl ?? store.Url, route, empty, blocked.Token)));
+            if (row.Audit != AuditPolicy.None)
+                expected.AddRange(row.Routes.Select(_ => $"gateway {row.Path}").Append($"HTTP/2 {row.Path}"));
+        }
+        await Task.WhenAll(calls)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await store.StopAsync(Token);
+
+        var audited = (await File.ReadAllLinesAsync(path, Token))
+            .Select(line => JsonDocument.Parse(line).RootElement)
+            .Where(line => line.GetProperty("stage").GetString() == "ResponseComplete")
+            .Select(line => $"{line.GetProperty("via")} {line.GetProperty("method")}");
+        // The harness makes calls of its own.
+        Assert.Empty(
+            expected.CountBy(call => call).Where(call => audited.Count(line => line == call.Key) < call.Value)
+        );
+        Assert.DoesNotContain(audited, line => line.Contains("grpc.health", StringComparison.Ordinal));
+    }
+
+    public void Dispose()
+    {
+        http.Dispose();
+        Directory.Delete(folder, recursive: true);
+    }
+
+    static (string[] Flags, string? HttpUrl) ListenerFlags(bool separateHttpPort)
+    {
+        var url = separateHttpPort ? $"http://127.0.0.1:{Ports.Take()}" : null;
+        return (url is null ? [] : [$"--listen-client-http-urls={url}"], url);
+    }
+
+    /// <summary>A request that passes validation, which comes before authentication.</summary>
+    static IMessage Sample(MessageDescriptor type)
+    {
+        var message = type.Parser.ParseFrom(ByteString.Empty);
+        foreach (var field in type.Fields.InDeclarationOrder())
+        {
+            if (field is { Name: "key", FieldType: FieldType.Bytes })
+                field.Accessor.SetValue(message, GuardedStore.Text("k"));
+            else if (field is { Name: "leader" or "create_request" or "request_put", FieldType: FieldType.Message })
+                field.Accessor.SetValue(message, Sample(field.MessageType));
+            else if (field.Name is "success" or "peerURLs")
+                ((IList)field.Accessor.GetValue(message)).Add(
+                    field.Name == "success" ? Sample(field.MessageType) : "http://127.0.0.1:1"
+                );
+        }
+        return message;
+    }
+
+    /// <summary>Returns the call's error, or else its first response.</summary>
+    static async Task<string> CallAsync(GrpcChannel channel, RpcMethod row, IMessage request, CancellationToken token)
+    {
+        var bytes = Marshallers.Create(message => message, message => message);
+        var method = new Method<byte[], byte[]>(
+            MethodType.DuplexStreaming,
+            row.Descriptor.Service.FullName,
+            row.Descriptor.Name,
+            bytes,
+            bytes
+        );
+        using var call = channel
+            .CreateCallInvoker()
+            .AsyncDuplexStreamingCall(method, null, new(cancellationToken: token));
+        try
+        {
+            await call.RequestStream.WriteAsync(request.ToByteArray(), token);
+            await call.RequestStream.CompleteAsync();
+        }
+        catch (RpcException)
+        {
+            // The call has ended already; its outcome follows.
+        }
+        try
+        {
+            return await call.ResponseStream.MoveNext(token)
+                ? $"{row.Descriptor.OutputType.Parser.ParseFrom(call.ResponseStream.Current)}"
+                : "";
+        }
+        catch (RpcException exception)
+        {
+            return exception.Status.Detail;
+        }
+    }
+
+    /// <summary>Returns the first line of the response.</summary>
+    async Task<string> PostAsync(string url, string route, IMessage request, CancellationToken token)
+    {
+        using var message = new HttpRequestMessage(HttpMethod.Post, $"{url}/v3/{route}");
+        message.Content = new StringContent(JsonFormatter.Default.Format(request));
+        using var response = await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, token);
+        using var body = new StreamReader(await response.Content.ReadAsStreamAsync(token));
+        return await body.ReadLineAsync(token) ?? "";
+    }
+}
