@@ -46,7 +46,21 @@ public static class ChainValidator
         return policy;
     }
 
-    /// <summary>Of a certificate that no handshake has looked at.</summary>
+    /// <summary>Validates the certificate of a handshake again, against other CAs than SslStream used.</summary>
+    /// <param name="presented">SslStream's chain, which holds the intermediates that the remote side sent.</param>
+    public static ChainResult Validate(
+        X509Certificate2 certificate,
+        X509Chain? presented,
+        X509Certificate2Collection trusted,
+        string purpose
+    )
+    {
+        var policy = Policy(trusted, purpose);
+        policy.ExtraStore.AddRange(presented?.ChainPolicy.ExtraStore ?? []);
+        return Validate(certificate, policy, trusted);
+    }
+
+    /// <summary>Builds and validates a chain.</summary>
     /// <param name="policy">With what came with the certificate in its ExtraStore.</param>
     public static ChainResult Validate(
         X509Certificate2 certificate,

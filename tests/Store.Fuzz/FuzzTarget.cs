@@ -13,7 +13,7 @@ sealed record FuzzTarget(string Name, params Parser[] Parsers)
         new("peer", new PeerMessages(), new SnapshotPieces()),
         new("data-directory", new WalSegments(), new SmallFiles(), new SavedIndexFile()),
         new("backup", new BackupCatalogs(), new BackupParts()),
-        new("configuration", new ConfigFiles(), new Flags(), new TimeExpressions(), new SrvResponses()),
+        new("configuration", new ConfigFiles(), new Flags(), new TimeExpressions()),
         new("services", new ServiceCalls()),
         new("ports", new PortTraffic(isPeer: false), new PortTraffic(isPeer: true), new PeerChannels()),
     ];

@@ -41,23 +41,19 @@ sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStrea
     public async Task<Stream> AuthenticateAsync(Stream inner, SslApplicationProtocol protocol, CancellationToken token)
     {
         var stream = new SslStream(inner);
-        var options = new SslClientAuthenticationOptions
-        {
-            TargetHost = host,
-            ApplicationProtocols = [protocol],
-            ClientCertificateContext = certificate,
-            CertificateChainPolicy = ChainValidator.Policy(trusted, ChainValidator.ServerAuth),
-            RemoteCertificateValidationCallback = (_, _, chain, errors) => Verify(chain, errors),
-        };
+        var options = TlsClient.Options(certificate, () => trusted, Accept);
+        options.TargetHost = host;
+        options.ApplicationProtocols = [protocol];
         await stream.AuthenticateAsClientAsync(options, token);
         return stream;
     }
 
-    bool Verify(X509Chain? chain, SslPolicyErrors errors)
-    {
-        if (chain is null || (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) != SslPolicyErrors.None)
-            throw new AuthenticationException($"its certificate is not valid for {host}");
-        var verdict = ChainValidator.Validate(chain, trusted);
-        return verdict.IsTrusted ? true : throw new AuthenticationException($"untrusted certificate: {verdict.Reason}");
-    }
+    static bool Accept(ServerCertificate server) =>
+        server.IsValid
+            ? true
+            : throw new AuthenticationException(
+                server.MatchesHost
+                    ? $"untrusted certificate: {server.Chain.Reason}"
+                    : $"its certificate is not valid for {server.Host}"
+            );
 }

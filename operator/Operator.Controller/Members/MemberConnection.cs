@@ -1,6 +1,5 @@
+using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 using Store.Tls;
 
 namespace Operator.Controller;
@@ -28,45 +27,19 @@ static class MemberConnection
         };
         if (endpoint.Tls is not { } tls)
             return handler;
-        handler.ConnectCallback = (_, cancellation) => ConnectAsync(endpoint, cancellation);
-        handler.SslOptions = new SslClientAuthenticationOptions
-        {
-            AllowTlsResume = false,
-            // As a context it is shown whatever the member says about authorities that it knows: the next one is not
-            // among them yet.
-            ClientCertificateContext = SslStreamCertificateContext.Create(
-                tls.Shown,
-                additionalCertificates: null,
-                offline: true
-            ),
-            CertificateChainPolicy = ChainValidator.Policy(tls.Trusted, ChainValidator.ServerAuth),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+        handler.ConnectCallback = (_, cancellation) =>
+            SocketDialer.ConnectAsync(new DnsEndPoint(endpoint.Ip, endpoint.Port), source: null, cancellation);
+        var certificate = SslStreamCertificateContext.Create(tls.Shown, additionalCertificates: null, offline: true);
+        handler.SslOptions = TlsClient.Options(
+            certificate,
+            () => tls.Trusted,
+            server =>
             {
-                if (
-                    chain is null
-                    || (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) != SslPolicyErrors.None
-                    || !ChainValidator.Validate(chain, tls.Trusted).IsTrusted
-                )
-                    return false;
-                shown?.Invoke(((X509Certificate2)certificate!).SerialNumber.ToLowerInvariant());
-                return true;
-            },
-        };
+                if (server.IsValid)
+                    shown?.Invoke(server.Certificate.SerialNumber.ToLowerInvariant());
+                return server.IsValid;
+            }
+        );
         return handler;
-    }
-
-    static async ValueTask<Stream> ConnectAsync(MemberEndpoint endpoint, CancellationToken cancellation)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(endpoint.Ip, endpoint.Port, cancellation);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
     }
 }

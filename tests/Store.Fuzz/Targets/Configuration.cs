@@ -83,27 +83,3 @@ sealed class TimeExpressions : Parser
 
     public override void Run(byte[] input) => _ = PointInTimeSyntax.IsValid(Text(input));
 }
-
-/// <summary>A DNS response to the SRV query of --discovery-srv.</summary>
-sealed class SrvResponses : Parser
-{
-    public override IEnumerable<byte[]> Seeds()
-    {
-        byte[] header = [0, 1, 0x81, 0x80, 0, 1, 0, 2, 0, 0, 0, 0];
-        byte[] question = [1, (byte)'a', 3, .. "com"u8, 0, 0, 33, 0, 1];
-        byte[] answer = [0xC0, 12, 0, 33, 0, 1, 0, 0, 0, 60, 0, 10, 0, 1, 0, 1, 9, 76, 1, (byte)'m', 0xC0, 12];
-        yield return [.. header, .. question, .. answer, .. answer];
-    }
-
-    public override void Run(byte[] input)
-    {
-        try
-        {
-            _ = SrvRecords.Read(input);
-        }
-        catch (IOException)
-        {
-            // Rejected.
-        }
-    }
-}

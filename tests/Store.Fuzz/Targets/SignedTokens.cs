@@ -1,5 +1,4 @@
 using System.Buffers.Text;
-using System.Security.Cryptography;
 using Store.Server;
 
 namespace Store.Fuzz;
@@ -7,12 +6,12 @@ namespace Store.Fuzz;
 /// <summary>Records: a whole token, or its header and claims, which are then signed with the right key.</summary>
 sealed class SignedTokens : Parser
 {
-    static readonly HmacTokenKey Key = new("HS256", HashAlgorithmName.SHA256, Utf8("secret"));
+    static readonly TokenKey Key = new TokenKeyFiles(Utf8("secret"), null).Load("HS256");
     static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeSeconds(1_800_000_000);
 
     public override IEnumerable<byte[]> Seeds() =>
         [
-            Utf8(JsonWebToken.Write(new("root", 3, Now) { Incarnation = 7 }, Key)),
+            Utf8(JwtCodec.Write(new("root", 3, Now) { Incarnation = 7 }, Key)),
             Records.Join(
                 Utf8("""{"alg":"HS256","typ":"JWT"}"""),
                 Utf8("""{"exp":1900000000,"nbf":1.5,"incarnation":"7","revision":3,"username":"r\u006fot"}""")
@@ -27,6 +26,6 @@ sealed class SignedTokens : Parser
             var text = $"{Base64Url.EncodeToString(header)}.{Base64Url.EncodeToString(claims)}";
             token = $"{text}.{Base64Url.EncodeToString(Key.Sign(Utf8(text)))}";
         }
-        _ = JsonWebToken.Read(token, Key, Now);
+        _ = JwtCodec.Read(token, Key, Now);
     }
 }

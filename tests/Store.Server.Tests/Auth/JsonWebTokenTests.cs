@@ -18,14 +18,14 @@ public class JsonWebTokenTests
     public void A_token_says_what_was_signed_to_whoever_has_the_other_half_of_the_key(string method)
     {
         var files = TokenKeyFile.Make(method);
-        var token = JsonWebToken.Write(Claims, files.Load(method));
-        Assert.Equal(Claims, JsonWebToken.Read(token, files.Load(method), Now));
+        var token = JwtCodec.Write(Claims, files.Load(method));
+        Assert.Equal(Claims, JwtCodec.Read(token, files.Load(method), Now));
         if (files.Open is null)
             return;
         var verifier = new TokenKeyFiles(null, files.Open).Load(method);
         Assert.False(verifier.CanSign);
-        Assert.Equal(Claims, JsonWebToken.Read(token, verifier, Now));
-        Assert.Null(JsonWebToken.Read(token, TokenKeyFile.MakeOther(method).Load(method), Now));
+        Assert.Equal(Claims, JwtCodec.Read(token, verifier, Now));
+        Assert.Null(JwtCodec.Read(token, TokenKeyFile.MakeOther(method).Load(method), Now));
     }
 
     [Theory]
@@ -33,13 +33,13 @@ public class JsonWebTokenTests
     public void A_token_with_any_part_changed_is_none(string method)
     {
         var key = TokenKeyFile.Make(method).Load(method);
-        var parts = JsonWebToken.Write(Claims, key).Split('.');
-        var other = JsonWebToken.Write(Claims with { User = "root" }, key).Split('.');
-        Assert.Null(JsonWebToken.Read($"{parts[0]}.{other[1]}.{parts[2]}", key, Now));
-        Assert.Null(JsonWebToken.Read($"{parts[0]}.{parts[1]}.{other[2]}", key, Now));
-        Assert.Null(JsonWebToken.Read($"{parts[0]}.{parts[1]}.", key, Now));
-        Assert.Null(JsonWebToken.Read($"{parts[0]}.{parts[1]}.{parts[2][..^4]}", key, Now));
-        Assert.Null(JsonWebToken.Read($"{parts[0]}.{parts[1]}", key, Now));
+        var parts = JwtCodec.Write(Claims, key).Split('.');
+        var other = JwtCodec.Write(Claims with { User = "root" }, key).Split('.');
+        Assert.Null(JwtCodec.Read($"{parts[0]}.{other[1]}.{parts[2]}", key, Now));
+        Assert.Null(JwtCodec.Read($"{parts[0]}.{parts[1]}.{other[2]}", key, Now));
+        Assert.Null(JwtCodec.Read($"{parts[0]}.{parts[1]}.", key, Now));
+        Assert.Null(JwtCodec.Read($"{parts[0]}.{parts[1]}.{parts[2][..^4]}", key, Now));
+        Assert.Null(JwtCodec.Read($"{parts[0]}.{parts[1]}", key, Now));
     }
 
     /// <summary>Two old attacks: "none", and an HMAC with the public key as its secret.</summary>
@@ -48,12 +48,10 @@ public class JsonWebTokenTests
     {
         var files = TokenKeyFile.Make("RS256");
         var key = files.Load("RS256");
-        var body = JsonWebToken.Write(Claims, key).Split('.')[1];
+        var body = JwtCodec.Write(Claims, key).Split('.')[1];
         foreach (var method in new[] { "none", "None", "HS256", "RS384" })
-            Assert.Null(JsonWebToken.Read($"{Encode($$"""{"alg":"{{method}}","typ":"JWT"}""")}.{body}.", key, Now));
-        Assert.Null(
-            JsonWebToken.Read(JsonWebToken.Write(Claims, new TokenKeyFiles(files.Open, null).Load("HS256")), key, Now)
-        );
+            Assert.Null(JwtCodec.Read($"{Encode($$"""{"alg":"{{method}}","typ":"JWT"}""")}.{body}.", key, Now));
+        Assert.Null(JwtCodec.Read(JwtCodec.Write(Claims, new TokenKeyFiles(files.Open, null).Load("HS256")), key, Now));
     }
 
     [Theory]
@@ -76,7 +74,7 @@ public class JsonWebTokenTests
     {
         var key = TokenKeyFile.Make("HS256").Load("HS256");
         var text = $"{Encode("""{"alg":"HS256"}""")}.{Encode(body)}";
-        var read = JsonWebToken.Read(
+        var read = JwtCodec.Read(
             $"{text}.{Base64Url.EncodeToString(key.Sign(Encoding.ASCII.GetBytes(text)))}",
             key,
             Now
@@ -85,12 +83,38 @@ public class JsonWebTokenTests
         Assert.Equal(expected, read is { } found ? found with { Expires = null } : read);
     }
 
+    [Theory]
+    [InlineData("2026-01-02T03:04:05Z")]
+    [InlineData("jürgen <\"admin\">")]
+    public void User_names_are_preserved_exactly(string user)
+    {
+        var key = TokenKeyFile.Make("HS256").Load("HS256");
+        Assert.Equal(user, JwtCodec.Read(JwtCodec.Write(Claims with { User = user }, key), key, Now)?.User);
+    }
+
+    [Fact]
+    public void Short_HMAC_secrets_are_accepted_as_in_etcd()
+    {
+        var key = new TokenKeyFiles([.. "secret"u8], null).Load("HS512");
+        Assert.Equal(Claims, JwtCodec.Read(JwtCodec.Write(Claims, key), key, Now));
+    }
+
+    [Fact]
+    public void The_header_and_the_payload_are_those_of_etcd()
+    {
+        var token = JwtCodec.Write(Claims with { Incarnation = null }, TokenKeyFile.Make("EdDSA").Load("EdDSA"));
+        Assert.Equal(
+            ["""{"alg":"EdDSA","typ":"JWT"}""", """{"username":"alice","revision":7,"exp":1767323345}"""],
+            token.Split('.')[..2].Select(part => Encoding.UTF8.GetString(Base64Url.DecodeFromChars(part)))
+        );
+    }
+
     [Fact]
     public void A_token_holds_until_it_expires()
     {
-        Assert.True(Claims.HoldAt(Now.AddMinutes(5).AddTicks(-1)));
-        Assert.False(Claims.HoldAt(Now.AddMinutes(5)));
-        Assert.True((Claims with { Expires = null }).HoldAt(DateTimeOffset.MaxValue));
+        Assert.True(Claims.IsValidAt(Now.AddMinutes(5).AddTicks(-1)));
+        Assert.False(Claims.IsValidAt(Now.AddMinutes(5)));
+        Assert.True((Claims with { Expires = null }).IsValidAt(DateTimeOffset.MaxValue));
     }
 
     [Theory]
@@ -104,7 +128,7 @@ public class JsonWebTokenTests
     public void Garbage_is_no_token(string token)
     {
         foreach (var method in TokenKeyFile.Methods)
-            Assert.Null(JsonWebToken.Read(token, TokenKeyFile.Make(method).Load(method), Now));
+            Assert.Null(JwtCodec.Read(token, TokenKeyFile.Make(method).Load(method), Now));
     }
 
     /// <summary>RFC 8037, appendix A.4.</summary>
@@ -114,7 +138,7 @@ public class JsonWebTokenTests
         var secret = new Ed25519PrivateKeyParameters(
             Base64Url.DecodeFromChars("nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A")
         );
-        var key = new Ed25519TokenKey(secret, secret.GeneratePublicKey());
+        var key = TokenKeyFiles.Ed25519(secret, secret.GeneratePublicKey());
         var signature = key.Sign("eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNpZ25pbmc"u8.ToArray());
         Assert.Equal(
             "hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4iylGjg5BhVsPt9g7sVvpAr_MuM0KAg",

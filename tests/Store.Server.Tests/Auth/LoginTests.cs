@@ -122,13 +122,13 @@ public sealed class LoginTests : IDisposable
         );
         var alice = await store.LogInAsync("alice");
         await store.PutAsync("a", alice);
-        var foreign = JsonWebToken.Write(
+        var foreign = JwtCodec.Write(
             new("root", 100, DateTimeOffset.UtcNow.AddMinutes(1)),
             TokenKeyFile.Make("ES256").Load("ES256")
         );
         await InvalidAsync(() => store.PutAsync("a", new() { { "token", foreign } }));
         // From before a restore, which has taken the revision back.
-        var former = JsonWebToken.Write(
+        var former = JwtCodec.Write(
             new("root", 100, DateTimeOffset.UtcNow.AddMinutes(1)) { Incarnation = 7 },
             files.Load("ES256")
         );

@@ -90,10 +90,9 @@ public sealed class NetworkFlagTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var dialing = new HttpDialer(null, IPAddress.Parse("127.0.0.2"), NullLogger.Instance);
-        await using var stream = await dialing.ConnectAsync(
-            new("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port),
-            Token
-        );
+        var url = new Uri($"http://{listener.LocalEndpoint}");
+        using var client = new HttpClient(dialing.HttpHandler(url));
+        _ = client.GetAsync(url, Token);
         using var accepted = await listener.AcceptSocketAsync(Token);
         Assert.Equal("127.0.0.2", ((IPEndPoint)accepted.RemoteEndPoint!).Address.ToString());
     }

@@ -88,7 +88,7 @@ public class DiscoveryTests
         );
         using var channel = GrpcChannel.ForAddress(
             registry.Url,
-            new() { HttpHandler = DiscoveryTls.Open(tls).Handler(new(registry.Url)), DisposeHttpClient = true }
+            new() { HttpHandler = tls.CreateHandler(new(registry.Url)), DisposeHttpClient = true }
         );
         var kv = new KV.KVClient(channel);
         await kv.PutAsync(
@@ -125,7 +125,7 @@ public class DiscoveryTests
 
         async Task<string> HealthAsync(DiscoveryTlsOptions options)
         {
-            using var http = new HttpClient(DiscoveryTls.Open(options).Handler(new(registry.Url)));
+            using var http = new HttpClient(options.CreateHandler(new(registry.Url)));
             return await http.GetStringAsync(registry.Url + "/health", Token);
         }
 
@@ -139,7 +139,11 @@ public class DiscoveryTests
         await Assert.ThrowsAsync<HttpRequestException>(() => HealthAsync(tls with { CertFile = "", KeyFile = "" }));
         Assert.Equal(
             "--discovery-cacert /nowhere: no such file",
-            Assert.Throws<ConfigurationException>(() => DiscoveryTls.Open(tls with { CaFile = "/nowhere" })).Message
+            Assert
+                .Throws<ConfigurationException>(() =>
+                    (tls with { CaFile = "/nowhere" }).CreateHandler(new(registry.Url))
+                )
+                .Message
         );
     }
 
@@ -178,7 +182,7 @@ public class DiscoveryTests
             members.Select(member => $"{member.Name}={member.PeerUrls.Single()}")
         );
         // Without the end that /etc/resolv.conf has.
-        var within = new SrvRecords([dns.EndPoint], "elsewhere.test", "test");
+        var within = new SrvResolver([dns.EndPoint], "elsewhere.test", "test");
         var found = await new SrvDiscovery(new("example", "db"), self, within).FindAsync(Token);
         Assert.Equal(members.Select(member => member.Name), found.Select(member => member.Name));
 
@@ -208,7 +212,7 @@ public class DiscoveryTests
     {
         using var dns = new ScriptedDns([]);
         var self = new InitialMember("one", ["http://127.0.0.1:2380"]);
-        var records = new SrvRecords([dns.EndPoint], "test");
+        var records = new SrvResolver([dns.EndPoint], "test");
         var failure = await Assert.ThrowsAsync<BootException>(() =>
             new SrvDiscovery(new($"example.{ScriptedDns.Unreached}", ""), self, records).FindAsync(Token)
         );
@@ -219,6 +223,26 @@ public class DiscoveryTests
             failure.Message,
             StringComparison.Ordinal
         );
+    }
+
+    /// <param name="target">The name in the SRV record: a compression pointer to itself, or a truncated label.</param>
+    [Theory]
+    [InlineData(new byte[] { 0xC0, 39 })]
+    [InlineData(new byte[] { 9 })]
+    public async Task A_malformed_DNS_response_is_a_one_line_error(byte[] target)
+    {
+        using var server = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        var lookup = new SrvResolver([(IPEndPoint)server.Client.LocalEndPoint!]).FindAsync("a.b", Token);
+        var query = await server.ReceiveAsync(Token);
+        byte[] response =
+        [
+            .. query.Buffer,
+            .. Convert.FromHexString("C00C002100010000003C000800010001094C"),
+            .. target,
+        ];
+        (response[2], response[3], response[7]) = (0x81, 0x80, 1);
+        await server.SendAsync(response, query.RemoteEndPoint, Token);
+        Assert.DoesNotContain('\n', (await Assert.ThrowsAsync<IOException>(() => lookup)).Message);
     }
 
     /// <summary>As in etcd: who joins a cluster that runs finds the others there. A token knows only who was to begin

@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using LocalCluster;
-using Microsoft.Extensions.Logging.Abstractions;
+using Store.Tls;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -131,14 +132,13 @@ public sealed class AuthorityTests
 
     static async Task<Stream> ConnectAsync(string scheme, int port, string file)
     {
-        var dialing = new HttpDialer(null, from: null, NullLogger.Instance);
         if (scheme == "unix")
         {
             var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(file), Token);
             return new NetworkStream(socket, ownsSocket: true);
         }
-        var tcp = await dialing.ConnectAsync(new("127.0.0.1", port), Token);
+        var tcp = await SocketDialer.ConnectAsync([IPAddress.Loopback], port, Token);
         if (scheme == "http")
             return tcp;
         var tls = new SslStream(tcp, false, (_, shown, _, _) => shown is not null);

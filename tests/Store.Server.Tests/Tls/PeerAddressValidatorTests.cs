@@ -16,10 +16,10 @@ public sealed class PeerAddressValidatorTests : IDisposable
         using var elsewhere = authority.Sign("peer", null, "192.0.2.1");
         var options = new TlsOptions { FlagPrefix = "peer-", DialCertFile = "given" };
         var from = IPAddress.Parse("192.0.2.9");
-        Assert.Null(await PeerAddressValidator.RefusalAsync(nameless, from, options, Cancellation));
+        Assert.Null(await PeerAddressValidator.ValidateAsync(nameless, from, options, Cancellation));
         Assert.Contains(
             "(192.0.2.1) is 192.0.2.9; let members come from there with --peer-skip-client-san-verification",
-            await PeerAddressValidator.RefusalAsync(elsewhere, from, options, Cancellation),
+            await PeerAddressValidator.ValidateAsync(elsewhere, from, options, Cancellation),
             StringComparison.Ordinal
         );
     }

@@ -33,7 +33,7 @@ sealed class JsonWebTokens(INode loop, TokenKey key, TimeSpan timeToLive, TimePr
     public Task<(StoreError Error, string Token)> IssueAsync(string user, ulong revision) =>
         Task.FromResult(
             key.CanSign
-                ? (StoreError.None, JsonWebToken.Write(NewClaims(user, revision), key))
+                ? (StoreError.None, JwtCodec.Write(NewClaims(user, revision), key))
                 : (StoreError.TokenVerifyOnly, "")
         );
 
@@ -56,13 +56,13 @@ sealed class JsonWebTokens(INode loop, TokenKey key, TimeSpan timeToLive, TimePr
         var now = time.GetUtcNow();
         if (!verified.TryGetValue(token, out var claims))
         {
-            if (JsonWebToken.Read(token, key, now) is not { } read)
+            if (JwtCodec.Read(token, key, now) is not { } read)
                 return null;
             if (verified.Count >= VerifiedMax)
                 verified.Clear();
             verified[token] = claims = read;
         }
 
-        return claims.HoldAt(now) ? claims : null;
+        return claims.IsValidAt(now) ? claims : null;
     }
 }

@@ -3,14 +3,15 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Org.BouncyCastle.Crypto.Parameters;
 using Org.BouncyCastle.Security;
+using static Org.BouncyCastle.Math.EC.Rfc8032.Ed25519;
 
 namespace Store.Server;
 
 /// <summary>Reads the keys of signed tokens from their files: PEM, but for the secret of the HS methods.</summary>
 /// <param name="secret">Contents of the private key's file; null when none was given.</param>
-/// <param name="open">Contents of the public key's file; null when none was given. It may also be a
+/// <param name="publicFile">Contents of the public key's file; null when none was given. It may also be a
 /// certificate.</param>
-sealed class TokenKeyFiles(byte[]? secret, byte[]? open)
+sealed class TokenKeyFiles(byte[]? secret, byte[]? publicFile)
 {
     /// <exception cref="InvalidDataException">The method is none, or the keys do not fit it or each other; the message
     /// says why.</exception>
@@ -19,13 +20,7 @@ sealed class TokenKeyFiles(byte[]? secret, byte[]? open)
     public TokenKey Load(string method) =>
         method switch
         {
-            "HS256" or "HS384" or "HS512" => new HmacTokenKey(
-                method,
-                HashOf(method),
-                secret is { Length: > 0 }
-                    ? secret
-                    : throw new InvalidDataException($"{method} needs priv-key, the secret's file")
-            ),
+            "HS256" or "HS384" or "HS512" => Hmac(method),
             "RS256" or "RS384" or "RS512" => Rsa(method, RSASignaturePadding.Pkcs1),
             "PS256" or "PS384" or "PS512" => Rsa(method, RSASignaturePadding.Pss),
             "ES256" => Ecdsa(method, 256),
@@ -40,41 +35,80 @@ sealed class TokenKeyFiles(byte[]? secret, byte[]? open)
 
     static HashAlgorithmName HashOf(string method) => new("SHA" + method[2..]);
 
-    RsaTokenKey Rsa(string method, RSASignaturePadding padding)
+    /// <summary>As in etcd, the secret is the whole file, including a trailing newline.</summary>
+    TokenKey Hmac(string method)
     {
-        var key = Pair(
-            method,
-            RSA.Create,
-            static (key, pem) => key.ImportFromPem(pem),
-            static certificate => certificate.GetRSAPublicKey()
-        );
-        return new(method, key, secret is not null, HashOf(method), padding);
+        if (secret is not { Length: > 0 })
+            throw new InvalidDataException($"{method} needs priv-key, the secret's file");
+        byte[] Sign(byte[] data) => CryptographicOperations.HmacData(HashOf(method), secret, data);
+        return new(method, Sign, (data, signature) => CryptographicOperations.FixedTimeEquals(Sign(data), signature));
     }
 
-    EcdsaTokenKey Ecdsa(string method, int curveBits)
+    TokenKey Rsa(string method, RSASignaturePadding padding)
     {
-        var key = Pair(
+        var key = Pair(method, RSA.Create, static certificate => certificate.GetRSAPublicKey());
+        return Synchronized(
             method,
-            ECDsa.Create,
-            static (key, pem) => key.ImportFromPem(pem),
-            static certificate => certificate.GetECDsaPublicKey()
+            data => key.SignData(data, HashOf(method), padding),
+            (data, signature) => key.VerifyData(data, signature, HashOf(method), padding)
         );
-        return key.KeySize == curveBits
-            ? new(method, key, secret is not null, HashOf(method))
-            : throw new InvalidDataException(
+    }
+
+    TokenKey Ecdsa(string method, int curveBits)
+    {
+        var key = Pair(method, ECDsa.Create, static certificate => certificate.GetECDsaPublicKey());
+        if (key.KeySize != curveBits)
+            throw new InvalidDataException(
                 $"{method} needs a key on a curve of {curveBits} bits, not of {key.KeySize}"
             );
+        return Synchronized(
+            method,
+            data => key.SignData(data, HashOf(method)),
+            (data, signature) => key.VerifyData(data, signature, HashOf(method))
+        );
     }
 
-    Ed25519TokenKey Ed25519()
+    /// <summary>.NET's asymmetric keys are not thread-safe.</summary>
+    TokenKey Synchronized(string method, Func<byte[], byte[]> sign, Func<byte[], byte[], bool> verify)
+    {
+        var gate = new Lock();
+        return new(method, secret is null ? null : data => Locked(() => sign(data)), (data, signature) =>
+            Locked(() => verify(data, signature))
+        );
+
+        T Locked<T>(Func<T> operation)
+        {
+            lock (gate)
+                return operation();
+        }
+    }
+
+    /// <summary>EdDSA, which .NET lacks.</summary>
+    /// <param name="privateKey">Null to verify only.</param>
+    internal static TokenKey Ed25519(Ed25519PrivateKeyParameters? privateKey, Ed25519PublicKeyParameters publicKey)
+    {
+        return new("EdDSA", privateKey is null ? null : Sign, (data, signature) =>
+            signature.Length == Ed25519PrivateKeyParameters.SignatureSize
+            && publicKey.Verify(Algorithm.Ed25519, ctx: null, data, signature)
+        );
+
+        byte[] Sign(byte[] data)
+        {
+            var signature = new byte[Ed25519PrivateKeyParameters.SignatureSize];
+            privateKey.Sign(Algorithm.Ed25519, ctx: null, data, signature);
+            return signature;
+        }
+    }
+
+    TokenKey Ed25519()
     {
         var signing = secret is null
             ? null
             : PrivateKeyFactory.CreateKey(Der(secret, "PRIVATE KEY")) as Ed25519PrivateKeyParameters
                 ?? throw new InvalidDataException("priv-key is no Ed25519 key");
-        var given = open is null
+        var given = publicFile is null
             ? null
-            : PublicKeyFactory.CreateKey(Der(open, "PUBLIC KEY")) as Ed25519PublicKeyParameters
+            : PublicKeyFactory.CreateKey(Der(publicFile, "PUBLIC KEY")) as Ed25519PublicKeyParameters
                 ?? throw new InvalidDataException("pub-key is no Ed25519 key");
         var derived = signing?.GeneratePublicKey();
         if (
@@ -83,23 +117,18 @@ sealed class TokenKeyFiles(byte[]? secret, byte[]? open)
             && !derived.GetEncoded().AsSpan().SequenceEqual(given.GetEncoded())
         )
             throw Mismatch();
-        return new(signing, derived ?? given ?? throw NoKey("EdDSA"));
+        return Ed25519(signing, derived ?? given ?? throw NoKey("EdDSA"));
     }
 
     /// <summary>The private key when there is one, which then must be the public one's.</summary>
-    TKey Pair<TKey>(
-        string method,
-        Func<TKey> create,
-        Action<TKey, string> import,
-        Func<X509Certificate2, TKey?> fromCertificate
-    )
+    TKey Pair<TKey>(string method, Func<TKey> create, Func<X509Certificate2, TKey?> fromCertificate)
         where TKey : AsymmetricAlgorithm
     {
-        var given = open is null ? null : Public(Encoding.UTF8.GetString(open), create, import, fromCertificate);
+        var given = publicFile is null ? null : Public(Encoding.UTF8.GetString(publicFile), create, fromCertificate);
         if (secret is null)
             return given ?? throw NoKey(method);
         var key = create();
-        import(key, Encoding.UTF8.GetString(secret));
+        key.ImportFromPem(Encoding.UTF8.GetString(secret));
         if (
             given is not null
             && !given.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(key.ExportSubjectPublicKeyInfo())
@@ -108,12 +137,7 @@ sealed class TokenKeyFiles(byte[]? secret, byte[]? open)
         return key;
     }
 
-    static TKey Public<TKey>(
-        string pem,
-        Func<TKey> create,
-        Action<TKey, string> import,
-        Func<X509Certificate2, TKey?> fromCertificate
-    )
+    static TKey Public<TKey>(string pem, Func<TKey> create, Func<X509Certificate2, TKey?> fromCertificate)
         where TKey : AsymmetricAlgorithm
     {
         if (PemEncoding.TryFind(pem, out var fields) && pem[fields.Label] == "CERTIFICATE")
@@ -124,7 +148,7 @@ sealed class TokenKeyFiles(byte[]? secret, byte[]? open)
         }
 
         var key = create();
-        import(key, pem);
+        key.ImportFromPem(pem);
         return key;
     }
 

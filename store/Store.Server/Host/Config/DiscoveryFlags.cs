@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Store.Protocol;
 
 namespace Store.Server;
@@ -66,31 +65,4 @@ static class DiscoveryFlags
             : throw new ConfigurationException(
                 $"'{text}' in --discovery-endpoints is not a URL such as http://10.0.0.1:2379"
             );
-}
-
-/// <summary>How the members of a new cluster find each other.</summary>
-public abstract record DiscoveryOptions
-{
-    DiscoveryOptions() { }
-
-    /// <summary>Through keys in another etcd (v3 discovery).</summary>
-    public sealed record Service(
-        ImmutableArray<Uri> Endpoints,
-        string Token,
-        string User,
-        string Password,
-        TimeSpan RequestTimeout,
-        DiscoveryTlsOptions Tls
-    ) : DiscoveryOptions;
-
-    /// <summary>Through SRV records.</summary>
-    /// <param name="ServiceName">Stands behind "etcd-server" in the record's name; may be empty.</param>
-    public sealed record Srv(string Domain, string ServiceName) : DiscoveryOptions;
-}
-
-/// <summary>Paths are empty where nothing was given.</summary>
-/// <param name="InsecureSkipVerify">Whoever answers is believed: secrecy without identity.</param>
-public sealed record DiscoveryTlsOptions(string CertFile, string KeyFile, string CaFile, bool InsecureSkipVerify)
-{
-    public static readonly DiscoveryTlsOptions None = new("", "", "", InsecureSkipVerify: false);
 }

@@ -24,71 +24,71 @@ sealed class DiscoveryService(
     ILogger logger
 )
 {
-    static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    readonly DiscoveryTls tls = DiscoveryTls.Open(options.Tls);
     readonly string registry = $"/_etcd/registry/{options.Token}";
 
-    /// <summary>Returns when all members have come.</summary>
+    /// <summary>Returns when all members have registered.</summary>
     /// <exception cref="BootException">The token is not there, or its cluster is full.</exception>
     public async Task<ImmutableArray<InitialMember>> FindAsync(CancellationToken cancellationToken)
     {
-        var said = "";
+        var lastError = "";
         for (var attempt = 0; ; attempt++)
         {
             var endpoint = options.Endpoints[attempt % options.Endpoints.Length];
             try
             {
-                if (await LookAsync(endpoint, cancellationToken) is { } members)
+                if (await PollAsync(endpoint, cancellationToken) is { } members)
                     return members;
             }
             catch (RpcException exception) when (!cancellationToken.IsCancellationRequested)
             {
-                if (said != exception.Status.Detail)
-                    DiscoveryLog.DiscoveryUnreachable(logger, endpoint.ToString(), said = exception.Status.Detail);
+                if (lastError != exception.Status.Detail)
+                    DiscoveryLog.DiscoveryUnreachable(logger, endpoint.ToString(), lastError = exception.Status.Detail);
             }
 
-            await Task.Delay(Pause, time, cancellationToken);
+            await Task.Delay(PollInterval, time, cancellationToken);
         }
     }
 
     /// <summary>Null while some are missing.</summary>
-    async Task<ImmutableArray<InitialMember>?> LookAsync(Uri endpoint, CancellationToken cancellationToken)
+    async Task<ImmutableArray<InitialMember>?> PollAsync(Uri endpoint, CancellationToken cancellationToken)
     {
         using var channel = GrpcChannel.ForAddress(
             endpoint,
-            new() { HttpHandler = tls.Handler(endpoint), DisposeHttpClient = true }
+            new() { HttpHandler = options.Tls.CreateHandler(endpoint), DisposeHttpClient = true }
         );
         var credentials = await CredentialsAsync(channel, cancellationToken);
         var kv = new KV.KVClient(channel);
         var size = await SizeAsync(kv, credentials, cancellationToken);
-        var come = await MembersAsync(kv, credentials, cancellationToken);
+        var registered = await MembersAsync(kv, credentials, cancellationToken);
         var key = $"{registry}/members/{id}";
-        var place = come.FindIndex(member => member.Key == key);
-        if (place < 0 && come.Count >= size)
+        var position = registered.FindIndex(member => member.Key == key);
+        if (position < 0 && registered.Count >= size)
             throw new BootException(
                 $"discovery: cluster is full: {size} members have come to the token {options.Token} before;"
                     + " take a new token, or join with --initial-cluster-state=existing"
             );
-        if (place < 0)
+        if (position < 0)
         {
             var contents = string.Join(',', self.PeerUrls.Select(url => $"{self.Name}={url}"));
             var put = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(contents) };
             await kv.PutAsync(put, credentials, Deadline, cancellationToken);
-            come = await MembersAsync(kv, credentials, cancellationToken);
-            place = come.FindIndex(member => member.Key == key);
+            registered = await MembersAsync(kv, credentials, cancellationToken);
+            position = registered.FindIndex(member => member.Key == key);
         }
 
-        // Several may have come for the last place at once: the create revision tells who was first.
-        if (place >= size)
+        // Several may register for the last position at once: the create revision tells who was first.
+        if (position >= size)
             throw new BootException(
                 $"discovery: cluster is full: the last place of the token {options.Token} went to another member"
             );
-        return come.Count < size
+        return registered.Count < size
             ? null
             :
             [
-                .. come.Take(size)
+                .. registered
+                    .Take(size)
                     .Select(member => Parse(member.Value))
                     .OrderBy(member => member.Name, StringComparer.Ordinal),
             ];
@@ -113,17 +113,17 @@ sealed class DiscoveryService(
             Deadline,
             cancellationToken
         );
-        if (found.Kvs is not [var kept])
+        if (found.Kvs is not [var entry])
             throw new BootException(
                 $"discovery: size key not found: put the number of members under {registry}/_config/size first"
             );
         return
-            int.TryParse(kept.Value.ToStringUtf8(), NumberStyles.None, CultureInfo.InvariantCulture, out var size)
+            int.TryParse(entry.Value.ToStringUtf8(), NumberStyles.None, CultureInfo.InvariantCulture, out var size)
             && size > 0
             ? size
             : throw new BootException(
                 $"discovery: size key is bad: {registry}/_config/size must be a number of members, not"
-                    + $" '{kept.Value.ToStringUtf8()}'"
+                    + $" '{entry.Value.ToStringUtf8()}'"
             );
     }
 
@@ -141,7 +141,7 @@ sealed class DiscoveryService(
             SortOrder = RangeRequest.Types.SortOrder.Ascend,
         };
         var found = await kv.RangeAsync(range, credentials, Deadline, cancellationToken);
-        return [.. found.Kvs.Select(kept => (kept.Key.ToStringUtf8(), kept.Value.ToStringUtf8()))];
+        return [.. found.Kvs.Select(entry => (entry.Key.ToStringUtf8(), entry.Value.ToStringUtf8()))];
     }
 
     InitialMember Parse(string contents)

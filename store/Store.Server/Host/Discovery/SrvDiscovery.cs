@@ -8,7 +8,7 @@ namespace Store.Server;
 /// name of a member: this one recognizes itself by its peer URLs, the others are called "0", "1", ... until they tell
 /// their own names.
 /// </summary>
-sealed class SrvDiscovery(DiscoveryOptions.Srv options, InitialMember self, SrvRecords records)
+sealed class SrvDiscovery(DiscoveryOptions.Srv options, InitialMember self, SrvResolver records)
 {
     /// <exception cref="BootException">There are no records, or none is this member's.</exception>
     public async Task<ImmutableArray<InitialMember>> FindAsync(CancellationToken cancellationToken)

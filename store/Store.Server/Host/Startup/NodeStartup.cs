@@ -12,20 +12,20 @@ static class NodeStartup
         CancellationToken cancellationToken
     )
     {
-        var tls = PeerTls.Open(options, time, logger);
+        var (acceptor, dialer) = TlsStartup.ForPeers(options, time, logger);
         PeerPort.RequireFree(options);
         var discovery = options.Discovery is null
             ? null
             : new MemberDiscovery(options.Discovery is DiscoveryOptions.Srv, token =>
-                Discovery.FindAsync(options, time, logger, token)
+                ClusterDiscovery.FindAsync(options.Discovery, options, time, logger, token)
             );
         return StoreNode.StartAsync(
             options with
             {
                 MemberDiscovery = discovery,
             },
-            tls.Dialing,
-            async node => await PeerPort.OpenAsync(options, tls.Listening, node, logger, cancellationToken),
+            dialer,
+            async node => await PeerPort.OpenAsync(options, acceptor, node, logger, cancellationToken),
             time,
             logger,
             cancellationToken

@@ -87,7 +87,7 @@ public static class StoreProcess
         LogStart(options, logger);
         foreach (var notice in options.Notices)
             Log.ConfigurationNotice(logger, notice);
-        var tls = ClientTls(options, logger);
+        var tls = TlsStartup.ForClients(options, TimeProvider.System, logger);
         MetricRegistration.RegisterAll(options.FeatureGates);
         using var traces = OtlpTraces.Start(options.Traces, ServerVersion.Etcd);
         await using var audit = AuditLog.Open(options.Audit, TimeProvider.System, options.Memory);
@@ -213,31 +213,6 @@ public static class StoreProcess
             Log.ContentNotCompared(logger);
             return;
         }
-    }
-
-    /// <summary>Null without certificates. Read before anything else is done: bad files must not cost a boot.</summary>
-    static TlsAcceptor? ClientTls(ServerOptions options, ILogger logger)
-    {
-        if (!options.ClientTls.IsConfigured)
-            return null;
-        var urls = options
-            .ListenClientUrls.Concat(options.ListenClientHttpUrls)
-            .Concat(options.ListenMetricsUrls)
-            .Where(url => !UnixSockets.IsUnix(url.OriginalString));
-        foreach (var url in options.ListenClientUrls.Where(url => url.Scheme == "http"))
-            TlsLog.CertificatesUnused(
-                logger,
-                $"--listen-client-urls has {url.OriginalString}, which is served in clear; write https://"
-            );
-        return new(
-            CertificateStore.Open(
-                SelfSignedCertificate.Provide(options.ClientTls, options.DataDirectory, urls, TimeProvider.System),
-                TimeProvider.System,
-                logger
-            ),
-            "client",
-            logger
-        );
     }
 
     static void LogServing(SharedPort port, ILogger logger)

@@ -19,12 +19,12 @@ sealed class CertificateStore
     readonly Lock gate = new();
     TlsFiles files;
     TlsMaterial material;
-    string? complaint;
+    string? lastError;
 
     CertificateStore(TlsOptions options, TlsFiles files, TimeProvider time, ILogger logger)
     {
         (Options, this.files, this.time, this.logger) = (options, files, time, logger);
-        material = TlsMaterial.Read(options, files);
+        material = files.Parse();
         Suites = options.CipherSuites.IsEmpty ? null : new CipherSuitesPolicy(options.CipherSuites);
     }
 
@@ -55,13 +55,13 @@ sealed class CertificateStore
                 try
                 {
                     Refresh();
-                    complaint = null;
+                    lastError = null;
                 }
                 catch (ConfigurationException exception)
                 {
-                    if (complaint != exception.Message)
+                    if (lastError != exception.Message)
                         TlsLog.CertificatesKept(logger, exception.Message);
-                    complaint = exception.Message;
+                    lastError = exception.Message;
                 }
 
                 return material;
@@ -72,23 +72,23 @@ sealed class CertificateStore
     void Refresh()
     {
         var read = TlsFiles.Read(Options);
-        if (read.Same(files))
+        if (read == files)
             return;
-        var next = TlsMaterial.Read(Options, read);
+        var next = read.Parse();
         if (Expiry(next) is { } expiry && Expiry(material) is null)
             throw new ConfigurationException(expiry);
         (files, material) = (read, next);
         TlsLog.CertificatesReloaded(
             logger,
             Options.CertFile,
-            next.Served.TargetCertificate.Subject,
-            next.Served.TargetCertificate.NotAfter.ToUniversalTime().ToString("u")
+            next.Server.TargetCertificate.Subject,
+            next.Server.TargetCertificate.NotAfter.ToUniversalTime().ToString("u")
         );
     }
 
     string? Expiry(TlsMaterial read)
     {
-        var certificate = read.Served.TargetCertificate;
+        var certificate = read.Server.TargetCertificate;
         var now = time.GetUtcNow().UtcDateTime;
         var source = $"--{Options.FlagPrefix}cert-file {Options.CertFile}";
         if (certificate.NotAfter.ToUniversalTime() < now)

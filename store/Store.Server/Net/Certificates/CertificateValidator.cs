@@ -8,30 +8,28 @@ namespace Store.Server;
 /// </summary>
 static class CertificateValidator
 {
-    /// <summary>Why the certificate is refused; null when it holds.</summary>
-    public static string? Refusal(
-        X509Certificate2? certificate,
-        X509Chain? chain,
+    /// <summary>Returns why the certificate is rejected, or null if it is valid.</summary>
+    public static string? Validate(
+        X509Certificate2 certificate,
+        ChainResult chain,
         TlsMaterial material,
         TlsOptions options
     )
     {
-        if (certificate is null || chain is null)
-            return "tls: client didn't provide a certificate";
-        var whose = $"certificate of \"{certificate.Subject}\" (serial {certificate.SerialNumber.ToLowerInvariant()})";
-        var verdict = ChainValidator.Validate(chain, material.Authorities);
-        if (!verdict.IsTrusted)
+        var subject =
+            $"certificate of \"{certificate.Subject}\" (serial {certificate.SerialNumber.ToLowerInvariant()})";
+        if (!chain.IsTrusted)
             return "tls: failed to verify certificate: "
-                + (verdict.Error == ChainError.Untrusted ? "x509: certificate signed by unknown authority: " : "")
-                + $"{whose}: {verdict.Reason}";
-        if (verdict.Path.FirstOrDefault(material.Revoked.Holds) is { } revoked)
-            return ReferenceEquals(revoked, verdict.Path[0])
-                ? $"{whose}: revoked"
-                : $"{whose}: its authority \"{revoked.Subject}\" is revoked";
-        return NameRefusal(certificate, options) is { } refusal ? $"{whose}: {refusal}" : null;
+                + (chain.Error == ChainError.Untrusted ? "x509: certificate signed by unknown authority: " : "")
+                + $"{subject}: {chain.Reason}";
+        if (chain.Path.FirstOrDefault(material.Revoked.Contains) is { } revoked)
+            return ReferenceEquals(revoked, chain.Path[0])
+                ? $"{subject}: revoked"
+                : $"{subject}: its authority \"{revoked.Subject}\" is revoked";
+        return ValidateNames(certificate, options) is { } error ? $"{subject}: {error}" : null;
     }
 
-    static string? NameRefusal(X509Certificate2 certificate, TlsOptions options)
+    static string? ValidateNames(X509Certificate2 certificate, TlsOptions options)
     {
         var flags = options.FlagPrefix.Length == 0 ? "client-" : options.FlagPrefix;
         if (

@@ -21,7 +21,7 @@ static class PeerAddressValidator
     const string Any = "2.5.29.37.0";
 
     /// <summary>Null when the certificate is a member's and names the address, or a host that has it.</summary>
-    public static async Task<string?> RefusalAsync(
+    public static async Task<string?> ValidateAsync(
         X509Certificate2 certificate,
         IPAddress remote,
         TlsOptions options,

@@ -39,7 +39,7 @@ sealed class RevocationList
         }
     }
 
-    public bool Holds(X509Certificate2 certificate) =>
+    public bool Contains(X509Certificate2 certificate) =>
         revoked.Count > 0
         && revoked.Contains((certificate.IssuerName.Name, new(certificate.SerialNumberBytes.Span, isBigEndian: true)));
 

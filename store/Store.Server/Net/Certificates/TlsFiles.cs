@@ -1,58 +1,50 @@
-using Store.Protocol;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 
 namespace Store.Server;
 
-/// <summary>The contents of all files of one <see cref="TlsOptions"/> at one time; null where none was given.</summary>
+/// <summary>One reading of all files of a <see cref="TlsOptions"/>. Files that are not configured are null.</summary>
 sealed record TlsFiles(
-    byte[]? Certificate,
-    byte[]? Key,
-    byte[]? DialCertificate,
-    byte[]? DialKey,
-    byte[]? Authorities,
-    byte[]? Revoked
+    PemFile Certificate,
+    PemFile Key,
+    PemFile? ClientCertificate,
+    PemFile? ClientKey,
+    PemFile? TrustedCas,
+    PemFile? Revoked
 )
 {
-    /// <exception cref="ConfigurationException">A file is not there or cannot be read.</exception>
     public static TlsFiles Read(TlsOptions options)
     {
         var flag = "--" + options.FlagPrefix;
         return new(
-            Contents(flag + "cert-file", options.CertFile),
-            Contents(flag + "key-file", options.KeyFile),
-            Contents(flag + "client-cert-file", options.DialCertFile),
-            Contents(flag + "client-key-file", options.DialKeyFile),
-            Contents(flag + "trusted-ca-file", options.TrustedCaFile),
-            Contents(options.FlagPrefix.Length == 0 ? "--client-crl-file" : flag + "crl-file", options.CrlFile)
+            PemFile.Read(flag + "cert-file", options.CertFile)!,
+            PemFile.Read(flag + "key-file", options.KeyFile)!,
+            PemFile.Read(flag + "client-cert-file", options.DialCertFile),
+            PemFile.Read(flag + "client-key-file", options.DialKeyFile),
+            PemFile.Read(flag + "trusted-ca-file", options.TrustedCaFile),
+            PemFile.Read(options.FlagPrefix.Length == 0 ? "--client-crl-file" : flag + "crl-file", options.CrlFile)
         );
     }
 
-    public bool Same(TlsFiles other) =>
-        Same(Certificate, other.Certificate)
-        && Same(Key, other.Key)
-        && Same(DialCertificate, other.DialCertificate)
-        && Same(DialKey, other.DialKey)
-        && Same(Authorities, other.Authorities)
-        && Same(Revoked, other.Revoked);
-
-    static bool Same(byte[]? one, byte[]? other) => one.AsSpan().SequenceEqual(other);
-
-    /// <summary>Null without a path.</summary>
-    /// <exception cref="ConfigurationException">The file is not there or cannot be read.</exception>
-    public static byte[]? Contents(string flag, string path)
+    public TlsMaterial Parse()
     {
-        if (path.Length == 0)
-            return null;
-        try
-        {
-            return File.ReadAllBytes(path);
-        }
-        catch (Exception exception) when (exception is FileNotFoundException or DirectoryNotFoundException)
-        {
-            throw new ConfigurationException($"{flag} {path}: no such file");
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            throw new ConfigurationException($"{flag} {path}: {exception.Message}");
-        }
+        var server = Certificate.WithKey(Key);
+        return new(
+            server,
+            ClientCertificate?.WithKey(ClientKey!) ?? server,
+            TrustedCas?.Certificates(),
+            Revoked?.Parse(RevocationList.Parse) ?? RevocationList.Empty
+        );
     }
 }
+
+/// <summary>What a handshake needs. It comes from one reading, so certificates and keys always match.</summary>
+/// <param name="Server">Presented on incoming connections.</param>
+/// <param name="Client">Presented on outgoing connections.</param>
+/// <param name="TrustedCas">Null selects the system's CAs.</param>
+sealed record TlsMaterial(
+    SslStreamCertificateContext Server,
+    SslStreamCertificateContext Client,
+    X509Certificate2Collection? TrustedCas,
+    RevocationList Revoked
+);

@@ -15,45 +15,9 @@ namespace Store.Server;
 sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger logger)
 {
     readonly Lock gate = new();
-    readonly Dictionary<string, string> complaints = new(StringComparer.Ordinal);
+    readonly Dictionary<string, string> lastErrors = new(StringComparer.Ordinal);
 
     public ProxyRules Proxies { get; init; } = ProxyRules.None;
-
-    /// <summary>Opens a TCP connection from the configured source address.</summary>
-    public async Task<NetworkStream> ConnectAsync(DnsEndPoint to, CancellationToken cancellationToken)
-    {
-        var socket = from is null
-            ? new Socket(SocketType.Stream, ProtocolType.Tcp)
-            : new Socket(from.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            socket.NoDelay = true;
-            if (from is not null)
-                socket.Bind(new IPEndPoint(from, 0));
-            await socket.ConnectAsync(to.Host.Trim('[', ']'), to.Port, cancellationToken);
-            return new(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
-
-    static async Task<NetworkStream> ConnectToFileAsync(EndPoint file, CancellationToken cancellationToken)
-    {
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(file, cancellationToken);
-            return new(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
 
     /// <summary>A handler for requests to one member. Create one for each connection: it keeps the certificates that
     /// were current when it was created.</summary>
@@ -69,8 +33,8 @@ sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger
     )
     {
         Stream? established = null;
-        string? refusal = null;
-        using var handler = HttpHandler(url, reason => refusal = reason);
+        string? rejection = null;
+        using var handler = HttpHandler(url, reason => rejection = reason);
         var connect = handler.ConnectCallback!;
         // The handler would retry when a connection ends without a response, and so defeat the caller's backoff.
         handler.ConnectCallback = (context, token) =>
@@ -86,12 +50,12 @@ sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger
         {
             var response = await client.SendAsync(request, cancellationToken);
             lock (gate)
-                complaints.Remove(url.Authority);
+                lastErrors.Remove(url.Authority);
             return (response, (established as NetworkStream)?.Socket);
         }
         catch (HttpRequestException exception)
         {
-            throw new IOException(Explain(url, exception, refusal, established), exception);
+            throw new IOException(Explain(url, exception, rejection, established), exception);
         }
     }
 
@@ -127,20 +91,23 @@ sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger
             ActivityHeadersPropagator = null,
             MaxResponseDrainSize = 0,
             ConnectTimeout = TlsOptions.HandshakeTimeout,
-            ConnectCallback = async (context, cancellationToken) =>
-                UnixSockets.EndPointOf(url) is { } file
-                    ? await ConnectToFileAsync(file, cancellationToken)
-                    : await ConnectAsync(context.DnsEndPoint, cancellationToken),
+            ConnectCallback = (context, cancellationToken) =>
+                SocketDialer.ConnectAsync(
+                    UnixSockets.EndPointOf(url)
+                        ?? new DnsEndPoint(context.DnsEndPoint.Host.Trim('[', ']'), context.DnsEndPoint.Port),
+                    from,
+                    cancellationToken
+                ),
         };
     }
 
-    string Explain(Uri url, HttpRequestException failure, string? refusal, Stream? established)
+    string Explain(Uri url, HttpRequestException failure, string? rejection, Stream? established)
     {
         var cause = failure.GetBaseException().Message;
-        if (refusal is not null)
+        if (rejection is not null)
         {
-            Rejected(url, refusal);
-            return $"TLS handshake with {url.Authority}: {refusal}";
+            Rejected(url, rejection);
+            return $"TLS handshake with {url.Authority}: {rejection}";
         }
         // A member rejects a certificate after the handshake and cannot send an alert then. The words are etcd's.
         if (established is SslStream)
@@ -159,64 +126,52 @@ sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger
 
     SslClientAuthenticationOptions OptionsFor(Uri url, Action<string> reject)
     {
-        var options = new SslClientAuthenticationOptions { TargetHost = url.DnsSafeHost, AllowTlsResume = false };
         if (certificates is null)
-            return options;
+            return new() { AllowTlsResume = false };
         var material = certificates.Current;
-        options.ClientCertificateContext = material.Dialled;
+        var options = TlsClient.Options(material.Client, material.TrustedCas is { } cas ? () => cas : null, server =>
+        {
+            if (certificates.Options.SelfSigned || Validate(url, server, material) is not { } error)
+                return true;
+            reject(error);
+            return false;
+        });
+        options.CertificateChainPolicy ??= ChainValidator.Policy(trusted: null, ChainValidator.ServerAuth);
         options.EnabledSslProtocols = certificates.Options.Protocols;
         options.CipherSuitesPolicy = certificates.Suites;
-        options.CertificateChainPolicy = ChainValidator.Policy(material.Authorities, ChainValidator.ServerAuth);
-        options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-        {
-            if (
-                certificates.Options.SelfSigned
-                || RefusalOf(url, certificate as X509Certificate2, chain, errors, material) is not { } refusal
-            )
-                return true;
-            reject(refusal);
-            return false;
-        };
         return options;
     }
 
-    string? RefusalOf(
-        Uri url,
-        X509Certificate2? certificate,
-        X509Chain? chain,
-        SslPolicyErrors errors,
-        TlsMaterial material
-    )
-    {
-        if (CertificateValidator.Refusal(certificate, chain, material, certificates!.Options) is { } refusal)
-            return refusal;
-        // A file has no name that could stand in a certificate.
-        return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) && !UnixSockets.IsUnix(url)
-            ? $"certificate of \"{certificate!.Subject}\": not for {url.DnsSafeHost}"
-            : null;
-    }
+    string? Validate(Uri url, ServerCertificate server, TlsMaterial material) =>
+        CertificateValidator.Validate(server.Certificate, server.Chain, material, certificates!.Options)
+        // A Unix socket has no host name to match.
+        ?? (
+            server.MatchesHost || UnixSockets.IsUnix(url)
+                ? null
+                : $"certificate of \"{server.Certificate.Subject}\": not for {url.DnsSafeHost}"
+        );
 
     void Rejected(Uri url, string reason)
     {
-        if (IsNews(url, reason))
+        if (IsNewError(url, reason))
             TlsLog.ConnectionRejected(logger, "peer", url.Authority, "", reason, suppressed: 0);
     }
 
     string RefusedBy(Uri url, string reason)
     {
-        if (IsNews(url, reason))
+        if (IsNewError(url, reason))
             TlsLog.PeerRefused(logger, url.Authority, reason);
         return reason;
     }
 
     /// <summary>Attempts are repeated for as long as it takes; the line is not.</summary>
-    bool IsNews(Uri url, string complaint)
+    bool IsNewError(Uri url, string error)
     {
         lock (gate)
         {
-            if (complaints.TryGetValue(url.Authority, out var said) && said == complaint)
+            if (lastErrors.TryGetValue(url.Authority, out var last) && last == error)
                 return false;
-            complaints[url.Authority] = complaint;
+            lastErrors[url.Authority] = error;
             return true;
         }
     }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using Store.Tls;
 
 namespace Store.Server;
 
@@ -53,12 +54,7 @@ public static class DebugSocket
             {
                 // .NET would speak to the socket as to the proxy of ALL_PROXY.
                 UseProxy = false,
-                ConnectCallback = async (_, token) =>
-                {
-                    var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                    await socket.ConnectAsync(endPoint, token);
-                    return new NetworkStream(socket, ownsSocket: true);
-                },
+                ConnectCallback = (_, token) => SocketDialer.ConnectAsync(endPoint, source: null, token),
             }
         )
         {

@@ -11,7 +11,8 @@ namespace Store.Server;
 /// <see cref="ConnectionLimit"/>. Every byte stays in the pipe, and the next read returns at once.</summary>
 static class FirstBytes
 {
-    const byte HandshakeRecord = 0x16;
+    /// <summary>The first byte of a TLS connection. No HTTP request starts with it.</summary>
+    public const byte HandshakeRecord = 0x16;
     const int RecordHeaderBytes = 5;
 
     /// <summary>Admits the connections of a plaintext listener. <see cref="TlsAcceptor"/> does it for TLS.</summary>
@@ -53,24 +54,34 @@ static class FirstBytes
     }
 
     /// <summary>Waits for the whole first TLS record. False if the connection or the deadline ends first.</summary>
-    public static async Task<bool> ClientHelloAsync(PipeReader input, CancellationToken cancellationToken)
+    public static async Task<bool> ClientHelloAsync(PipeReader input, CancellationToken cancellationToken) =>
+        await PeekAsync<bool>(input, static buffer => IsWholeRecord(buffer) ? true : null, cancellationToken) ?? false;
+
+    /// <summary>Reads until <paramref name="recognize"/> returns a value. Null if the connection ends or the read is
+    /// canceled first.</summary>
+    public static async Task<T?> PeekAsync<T>(
+        PipeReader input,
+        Func<ReadOnlySequence<byte>, T?> recognize,
+        CancellationToken cancellationToken
+    )
+        where T : struct
     {
         long seen = 0;
         while (true)
         {
             var read = await input.ReadAsync(cancellationToken);
             var buffer = read.Buffer;
-            if (IsWholeRecord(buffer))
+            if (recognize(buffer) is { } result)
             {
                 // Examined bytes cannot be taken back, but the deciding ones came after them.
                 input.AdvanceTo(buffer.Start, buffer.GetPosition(seen));
-                return true;
+                return result;
             }
 
             seen = buffer.Length;
             input.AdvanceTo(buffer.Start, buffer.End);
             if (read.IsCompleted || read.IsCanceled)
-                return false;
+                return null;
         }
     }
 

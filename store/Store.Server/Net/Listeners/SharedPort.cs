@@ -9,19 +9,15 @@ using Microsoft.Extensions.Logging;
 namespace Store.Server;
 
 /// <summary>
-/// One socket that speaks HTTP/2 with prior knowledge (gRPC) and HTTP/1.1 in clear. Kestrel alone takes
-/// every cleartext connection of such a port for HTTP/1.1, so two Kestrel endpoints share the socket and
-/// <see cref="PumpAsync"/> hands each connection to the right one. TLS has an endpoint of its own, where ALPN decides.
-/// As in etcd it may share the socket with those in clear.
+/// One socket that serves HTTP/2 with prior knowledge (gRPC), HTTP/1.1 and, as in etcd, TLS. Kestrel treats every
+/// plaintext connection of a mixed endpoint as HTTP/1.1. So each protocol has its own Kestrel endpoint, and <see
+/// cref="AcceptLoopAsync"/> routes connections by their first bytes.
 /// </summary>
 sealed class SharedPort : IAsyncDisposable
 {
     /// <summary>A connection that has not shown its protocol by then is closed: it may be a port scan or a client that
     /// died.</summary>
     public static readonly TimeSpan RecognitionTimeMax = TimeSpan.FromSeconds(10);
-
-    /// <summary>Its first byte, which is no letter of HTTP.</summary>
-    const byte TlsHandshake = 0x16;
 
     readonly IConnectionListener listener;
     readonly ConnectionLimit limit;
@@ -33,7 +29,7 @@ sealed class SharedPort : IAsyncDisposable
         .. Enum.GetValues<ClientProtocol>().Select(_ => Channel.CreateUnbounded<ConnectionContext>()),
     ];
     readonly Lock gate = new();
-    Task? pump;
+    Task? acceptLoop;
     int open;
     bool released;
 
@@ -75,10 +71,10 @@ sealed class SharedPort : IAsyncDisposable
         lock (gate)
         {
             open++;
-            StartPump();
+            StartAccepting();
         }
 
-        return new Half(this, endPoint);
+        return new ProtocolListener(this, endPoint);
     }
 
     /// <summary>Lets clients in.</summary>
@@ -87,19 +83,19 @@ sealed class SharedPort : IAsyncDisposable
         lock (gate)
         {
             released = true;
-            StartPump();
+            StartAccepting();
         }
     }
 
     /// <summary>Only when all endpoints are there: a connection must never wait for one that is still to
     /// come.</summary>
-    void StartPump()
+    void StartAccepting()
     {
         if (released && open == Protocols.Length)
-            pump ??= PumpAsync();
+            acceptLoop ??= AcceptLoopAsync();
     }
 
-    async Task PumpAsync()
+    async Task AcceptLoopAsync()
     {
         try
         {
@@ -118,8 +114,8 @@ sealed class SharedPort : IAsyncDisposable
         }
         finally
         {
-            foreach (var half in accepted)
-                half.Writer.TryComplete();
+            foreach (var queue in accepted)
+                queue.Writer.TryComplete();
         }
     }
 
@@ -152,28 +148,11 @@ sealed class SharedPort : IAsyncDisposable
             RecognitionTimeMax,
             Timeout.InfiniteTimeSpan
         );
-        long seen = 0;
-        while (true)
-        {
-            var read = await input.ReadAsync(stopping.Token);
-            var buffer = read.Buffer;
-            if (Recognize(buffer) is { } protocol && !buffer.IsEmpty)
-            {
-                // What was examined cannot be taken back; but the bytes that decided came after it, so Kestrel's read
-                // will not wait.
-                input.AdvanceTo(buffer.Start, buffer.GetPosition(seen));
-                return protocol;
-            }
-
-            if (read.IsCanceled || read.IsCompleted)
-                return null;
-            seen = buffer.Length;
-            input.AdvanceTo(buffer.Start, buffer.End);
-        }
+        return await FirstBytes.PeekAsync(input, Recognize, stopping.Token);
     }
 
-    ClientProtocol? Recognize(in ReadOnlySequence<byte> start) =>
-        start.FirstSpan is [TlsHandshake, ..] && Protocols.Contains(ClientProtocol.Tls)
+    ClientProtocol? Recognize(ReadOnlySequence<byte> start) =>
+        start.FirstSpan is [FirstBytes.HandshakeRecord, ..] && Protocols.Contains(ClientProtocol.Tls)
             ? ClientProtocol.Tls
             : ProtocolPreface.Recognize(start);
 
@@ -182,12 +161,11 @@ sealed class SharedPort : IAsyncDisposable
     {
         await listener.UnbindAsync(CancellationToken.None);
         await stopping.CancelAsync();
-        if (pump is { } running)
+        if (acceptLoop is { } running)
             await running;
-        // A port that was never released has no pump to end what Kestrel waits for; without this a member that fails
-        // before it serves could not end.
-        foreach (var half in accepted)
-            half.Writer.TryComplete();
+        // A port that was never released has no accept loop to complete the queues that Kestrel waits on.
+        foreach (var queue in accepted)
+            queue.Writer.TryComplete();
     }
 
     public async ValueTask DisposeAsync()
@@ -197,7 +175,7 @@ sealed class SharedPort : IAsyncDisposable
     }
 
     /// <summary>What Kestrel sees of the port: the connections of one protocol.</summary>
-    sealed class Half(SharedPort port, SharedPortEndPoint endPoint) : IConnectionListener
+    sealed class ProtocolListener(SharedPort port, SharedPortEndPoint endPoint) : IConnectionListener
     {
         public EndPoint EndPoint => endPoint;
 
@@ -216,7 +194,7 @@ sealed class SharedPort : IAsyncDisposable
     }
 }
 
-/// <summary>One protocol's half of a <see cref="SharedPort"/>, as an address for Kestrel.</summary>
+/// <summary>The Kestrel address of one protocol of a <see cref="SharedPort"/>.</summary>
 sealed class SharedPortEndPoint(SharedPort port, ClientProtocol protocol) : EndPoint
 {
     public SharedPort Port => port;
@@ -234,7 +212,7 @@ sealed class SharedPortListenerFactory : IConnectionListenerFactory, IConnection
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
-        var half = (SharedPortEndPoint)endpoint;
-        return ValueTask.FromResult(half.Port.Open(half));
+        var queue = (SharedPortEndPoint)endpoint;
+        return ValueTask.FromResult(queue.Port.Open(queue));
     }
 }

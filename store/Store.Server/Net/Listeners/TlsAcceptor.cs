@@ -26,7 +26,7 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
     /// protocols say.</summary>
     public void Use(ListenOptions listen)
     {
-        listen.Use(next => connection => WatchAsync(connection, next));
+        listen.Use(next => connection => HandshakeAsync(connection, next));
         listen.UseHttps(
             new TlsHandshakeCallbackOptions
             {
@@ -44,7 +44,7 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
         var material = certificates.Current;
         var options = new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = material.Served,
+            ServerCertificateContext = material.Server,
             EnabledSslProtocols = certificates.Options.Protocols,
             CipherSuitesPolicy = certificates.Suites,
             // A resumed session would carry a certificate that may have been revoked since.
@@ -53,21 +53,29 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
         if (!certificates.Options.AsksForCertificate)
             return options;
         options.ClientCertificateRequired = true;
-        options.CertificateChainPolicy = ChainValidator.Policy(material.Authorities, ChainValidator.ClientAuth);
+        options.CertificateChainPolicy = ChainValidator.Policy(material.TrustedCas, ChainValidator.ClientAuth);
         options.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
-            Judge(connection, certificate as X509Certificate2, chain, material);
+            Validate(connection, certificate as X509Certificate2, chain, material);
         return options;
     }
 
-    bool Judge(ConnectionContext connection, X509Certificate2? certificate, X509Chain? chain, TlsMaterial material)
+    bool Validate(ConnectionContext connection, X509Certificate2? certificate, X509Chain? chain, TlsMaterial material)
     {
-        var refusal = CertificateValidator.Refusal(certificate, chain, material, certificates.Options);
+        var error =
+            certificate is null || chain is null
+                ? "tls: client didn't provide a certificate"
+                : CertificateValidator.Validate(
+                    certificate,
+                    ChainValidator.Validate(chain, material.TrustedCas),
+                    material,
+                    certificates.Options
+                );
         var handshake = connection.Features.Get<Handshake>()!;
-        if (refusal is not null)
-            handshake.Refusal = refusal;
+        if (error is not null)
+            handshake.Error = error;
         else
             connection.Features.Set(ClientCertificateName.Of(certificate!));
-        return refusal is null;
+        return error is null;
     }
 
     async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)
@@ -75,8 +83,8 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
         var handshake = connection.Features.Get<Handshake>()!;
         handshake.Deadline?.Dispose();
         connection.Features.GetRequiredFeature<ConnectionSlot>().EndTurn();
-        handshake.Refusal = await AddressRefusalAsync(connection);
-        if (handshake.Refusal is not null)
+        handshake.Error = await ValidateAddressAsync(connection);
+        if (handshake.Error is not null)
             return;
         handshake.Done = true;
         if (await FirstBytes.AnyAsync(connection))
@@ -84,7 +92,7 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
     }
 
     /// <summary>Peers only: clients come from anywhere.</summary>
-    async Task<string?> AddressRefusalAsync(ConnectionContext connection)
+    async Task<string?> ValidateAddressAsync(ConnectionContext connection)
     {
         if (certificates.Options is not { FlagPrefix: "peer-", AsksForCertificate: true })
             return null;
@@ -97,7 +105,7 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
         limit.CancelAfter(TlsOptions.HandshakeTimeout);
         try
         {
-            return await PeerAddressValidator.RefusalAsync(certificate, from, certificates.Options, limit.Token);
+            return await PeerAddressValidator.ValidateAsync(certificate, from, certificates.Options, limit.Token);
         }
         catch (OperationCanceledException)
         {
@@ -105,7 +113,7 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
         }
     }
 
-    async Task WatchAsync(ConnectionContext connection, ConnectionDelegate next)
+    async Task HandshakeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var handshake = new Handshake();
         connection.Features.Set(handshake);
@@ -125,7 +133,7 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
         if (handshake.Done)
             return;
         var address = connection.RemoteEndPoint?.ToString() ?? "";
-        if (handshake.Refusal is { } refusal)
+        if (handshake.Error is { } error)
         {
             if (rejections.TryAcquire(out var rejected))
                 TlsLog.ConnectionRejected(
@@ -133,7 +141,7 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
                     side,
                     address,
                     Truncate(handshake.ServerName, 128),
-                    Truncate(refusal, 1024),
+                    Truncate(error, 1024),
                     rejected
                 );
             return;
@@ -194,7 +202,7 @@ sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger log
         /// <summary>Of the ClientHello, and then of the rest of the handshake.</summary>
         public ReadDeadline? Deadline { get; set; }
 
-        public string? Refusal { get; set; }
+        public string? Error { get; set; }
 
         /// <summary>That the other side has asked for; empty for none.</summary>
         public string ServerName { get; set; } = "";

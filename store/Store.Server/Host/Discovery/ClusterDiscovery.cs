@@ -4,13 +4,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Store.Server;
 
-/// <summary>Who the members of a new cluster are, where `--initial-cluster` does not say so.</summary>
-static class Discovery
+/// <summary>Finds the members of a new cluster when --initial-cluster does not list them.</summary>
+static class ClusterDiscovery
 {
     /// <summary>In name order.</summary>
     /// <exception cref="BootException">It cannot be found out.</exception>
     public static Task<ImmutableArray<InitialMember>> FindAsync(
-        ServerOptions options,
+        DiscoveryOptions discovery,
+        NodeOptions options,
         TimeProvider time,
         ILogger logger,
         CancellationToken cancellationToken
@@ -18,7 +19,7 @@ static class Discovery
     {
         // Without --initial-cluster a member knows of itself alone.
         var self = options.InitialCluster.Single();
-        return options.Discovery switch
+        return discovery switch
         {
             DiscoveryOptions.Service service => new DiscoveryService(
                 service,
@@ -27,7 +28,9 @@ static class Discovery
                 time,
                 logger
             ).FindAsync(cancellationToken),
-            DiscoveryOptions.Srv srv => new SrvDiscovery(srv, self, SrvRecords.OfSystem()).FindAsync(cancellationToken),
+            DiscoveryOptions.Srv srv => new SrvDiscovery(srv, self, SrvResolver.OfSystem()).FindAsync(
+                cancellationToken
+            ),
             _ => throw new UnreachableException(),
         };
     }
