@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Store.Agent;
 
 /// <summary>
-/// Whoever can write to a location of backups, or answers in its server's place, chooses text that people read in a
-/// terminal and in a status. It must neither move the cursor nor read as advice.
+/// Escapes text that a storage server or anyone with write access to the backup location can choose. Users read it in a
+/// terminal or a status, so it must not contain control characters or read like advice.
 /// </summary>
 static class UntrustedText
 {

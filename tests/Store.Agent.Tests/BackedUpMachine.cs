@@ -10,7 +10,9 @@ namespace Store.Agent.Tests;
 /// the test.</summary>
 sealed class BackedUpMachine : IDisposable
 {
-    public const string Cluster = "00000000000000aa";
+    public const string ClusterId = "00000000000000aa",
+        Incarnation = "0000000000000011",
+        Folder = $"{ClusterId}-{Incarnation}";
     static readonly DateTimeOffset Start = new(2026, 11, 27, 20, 0, 0, TimeSpan.Zero);
 
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("backup-test-");
@@ -65,7 +67,7 @@ sealed class BackedUpMachine : IDisposable
     /// <summary>What the other backups lack, or everything when they cannot be gone on from.</summary>
     public async Task<Manifest> TakeNextAsync(CancellationToken cancellationToken)
     {
-        var newest = RecoveryPlan.Newest((await Catalog.ReadAsync(Cluster, cancellationToken)).Backups)?.Chain[^1];
+        var newest = RecoveryPlan.Newest((await Catalog.ReadAsync(Folder, cancellationToken)).Backups)?.Chain[^1];
         return await TakeAsync(
             newest is null || newest.To < Machine.View.Compacted.Value ? null : newest,
             cancellationToken
@@ -81,11 +83,12 @@ sealed class BackedUpMachine : IDisposable
         Advance(TimeSpan.FromSeconds(2));
         var draft = new Manifest
         {
-            Format = Manifest.PlainFormat,
+            Format = Manifest.CurrentFormat,
             Id = BackupName.NewId(Now, ids++),
             History = "history",
             Kind = after is null ? BackupKind.Full : BackupKind.Delta,
-            ClusterId = Cluster,
+            ClusterId = ClusterId,
+            Incarnation = Incarnation,
             MemberId = "0000000000000001",
             From = after?.To ?? 0,
             To = view.View.Revision.Value,
@@ -106,7 +109,7 @@ sealed class BackedUpMachine : IDisposable
     {
         var reader = new BackupReader(Target, key);
         if (
-            MergePolicy.Next((await Catalog.ReadAsync(Cluster, cancellationToken)).Backups, reader.Opens, ShortBytesMax)
+            MergePolicy.Next((await Catalog.ReadAsync(Folder, cancellationToken)).Backups, reader.Opens, ShortBytesMax)
             is not { } run
         )
             return false;

@@ -33,8 +33,11 @@ sealed class MemoryTarget : IBackupTarget
     public Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
         Run(() => Objects.TryAdd(name, content.ToArray()));
 
-    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
-        Run(() => Lost.Contains(name) ? null : Objects.GetValueOrDefault(name));
+    public async Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken)
+    {
+        var content = await Run(() => Lost.Contains(name) ? null : Objects.GetValueOrDefault(name));
+        return content?.Length > bytesMax ? throw IBackupTarget.TooLarge(Location, name, bytesMax) : content;
+    }
 
     public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken) =>
         Run<IReadOnlyList<StoredObject>>(() =>

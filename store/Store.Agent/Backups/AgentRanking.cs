@@ -3,9 +3,8 @@ using System.Globalization;
 namespace Store.Agent;
 
 /// <summary>
-/// Whose turn it is to back up, found by every agent by itself from what the members tell: followers first, in order of
-/// their ids, the leader last. Nobody has to agree: two that take a turn at the same time store the same changes twice
-/// and do no harm.
+/// Ranks the agents without coordination: followers by member ID, then the leader. The first one takes the backups. If
+/// two do so at once, they store the same changes twice, which is harmless.
 /// </summary>
 public static class AgentRanking
 {

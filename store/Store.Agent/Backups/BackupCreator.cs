@@ -7,9 +7,8 @@ using Store.Tls;
 namespace Store.Agent;
 
 /// <summary>
-/// Takes one backup: brings the member's copy into scratch as fast as it comes, then stores it from there. A target
-/// that is slow or does not answer costs the member nothing: it holds its view of the state only as long as the copy
-/// takes.
+/// Takes one backup. It copies the member's snapshot into scratch space and uploads it from there, so a slow target
+/// never keeps a view of the member's state open.
 /// </summary>
 /// <param name="fullRateLimit">Bytes a second for full backups; 0 for no limit.</param>
 public sealed class BackupCreator(
@@ -81,12 +80,10 @@ public sealed class BackupCreator(
     /// same.
     /// </summary>
     static bool GoesOn(CopyHead head, Manifest after) =>
-        BackupName.FolderOf(BackupName.Number(head.ClusterId), IncarnationOf(head)) == after.Folder
+        BackupName.FolderOf(BackupName.Number(head.ClusterId), BackupName.Number(head.Incarnation)) == after.Folder
         && head.HasAfterMark
         && head.AfterMark == after.Mark
         && head.AppliedIndex >= after.AppliedIndex + (ulong)(head.Revision - after.To);
-
-    static string? IncarnationOf(CopyHead head) => head.Incarnation == 0 ? null : BackupName.Number(head.Incarnation);
 
     async Task<Manifest> StoreAsync(
         MemberCopy copy,
@@ -107,12 +104,12 @@ public sealed class BackupCreator(
         var id = NewId(time.GetUtcNow());
         return new()
         {
-            Format = Manifest.PlainFormat,
+            Format = Manifest.CurrentFormat,
             Id = id,
             History = id,
             Kind = BackupKind.Full,
             ClusterId = BackupName.Number(head.ClusterId),
-            Incarnation = IncarnationOf(head),
+            Incarnation = BackupName.Number(head.Incarnation),
             MemberId = BackupName.Number(head.MemberId),
             From = 0,
             To = head.Revision,

@@ -2,8 +2,10 @@ using Store.Tls;
 
 namespace Store.Agent;
 
-/// <summary>Makes one delta of many, and removes these: first the new one is published, then the old ones lose their
-/// manifests. Between the two both restore.</summary>
+/// <summary>
+/// Merges incremental backups. It publishes the merged backup before it removes the originals, so a restore works at
+/// every step.
+/// </summary>
 sealed class BackupMerger(
     BackupCatalog catalog,
     BackupReader reader,

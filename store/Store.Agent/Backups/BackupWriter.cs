@@ -25,7 +25,6 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         var dataKey = key?.DataKeys.ForWriting();
         var manifest = draft with
         {
-            Format = dataKey?.Wrapped is null ? Manifest.PlainFormat : Manifest.WrappedFormat,
             Parts = await StoreAsync(draft, dataKey, content, throttle, cancellationToken),
             Packed = null,
             KeyId = key?.Id,
@@ -71,7 +70,6 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         var dataKeys = deltas.SelectMany(delta => delta.DataKeys ?? []).DistinctBy(each => each.Id).ToImmutableArray();
         var manifest = draft with
         {
-            Format = dataKeys.IsEmpty ? Manifest.PackedFormat : Manifest.WrappedFormat,
             Parts = parts.ToImmutable(),
             Packed = contents.ToImmutable(),
             KeyId = key?.Id,

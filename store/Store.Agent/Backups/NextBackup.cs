@@ -11,7 +11,7 @@ public sealed record BackupSchedule(TimeSpan FullInterval, TimeSpan DeltaInterva
     public static readonly TimeSpan QuietInterval = TimeSpan.FromSeconds(30);
 }
 
-/// <summary>Somebody wants a full backup that is newer than another one.</summary>
+/// <summary>A request for a full backup that is newer than a given one.</summary>
 /// <param name="After">The id of that one; empty when there was none.</param>
 /// <param name="Since">When it was asked for first.</param>
 public sealed record FullBackupRequest(string After, DateTimeOffset Since)

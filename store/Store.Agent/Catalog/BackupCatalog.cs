@@ -3,9 +3,8 @@ using System.Collections.Concurrent;
 namespace Store.Agent;
 
 /// <summary>
-/// The backups at a target: those that have a manifest. There is no other index that could disagree. Agents never
-/// change a manifest, so each is read once, and again where the list says that somebody has. Safe to use from several
-/// places at once.
+/// The backups at a target, which are the ones that have a manifest; there is no other index. Manifests are immutable,
+/// so each is read once unless the listing shows a change. Thread-safe.
 /// </summary>
 public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
 {
@@ -153,7 +152,7 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
             lost.Where(name => !backups.Any(backup => Holds(backup, name)))
                 .Select(name => new BackupException(
                     BackupFailure.Damaged,
-                    $"{UntrustedText.Name(name)}: it is listed, but it is not there; its backup cannot be used"
+                    $"{UntrustedText.Name(name)}: it is listed, but it is not there;" + " its backup cannot be used"
                 )
                 {
                     ManifestName = name,
@@ -180,8 +179,8 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
         !BackupName.IsOfBackup(stored.Name) ? "no manifest has such a name"
         : stored.Bytes > ManifestValidator.BytesMax ? $"it has {stored.Bytes} bytes, which no manifest has"
         : held > ManifestValidator.TotalBytesMax
-            ? $"there are more than {ManifestValidator.TotalBytesMax >> 20} MiB of manifests; keep every moment of fewer"
-                + " days, or remove the folders of clusters that are gone"
+            ? $"there are more than {ManifestValidator.TotalBytesMax >> 20} MiB of manifests; keep every moment of"
+                + " fewer days, or remove the folders of clusters that are gone"
         : null;
 
     void Forget(string name)

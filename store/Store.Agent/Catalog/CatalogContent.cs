@@ -1,5 +1,6 @@
 namespace Store.Agent;
 
+/// <summary>The result of reading a <see cref="BackupCatalog"/>.</summary>
 /// <param name="Backups">Of all clusters whose backups are here.</param>
 /// <param name="Unusable">Manifests that could not be used, and why; their backups are not among the others.</param>
 public sealed record CatalogContent(IReadOnlyList<Manifest> Backups, IReadOnlyList<BackupException> Unusable)

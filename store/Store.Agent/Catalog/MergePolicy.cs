@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 
 namespace Store.Agent;
 
+/// <summary>The incremental backups that are merged into one.</summary>
 /// <param name="Deltas">Oldest first, without a gap.</param>
 /// <param name="IsRewritten">As one content. Others are put together as they are: long ones, since what is gained by
 /// one file instead of 32 is little and going through their rows costs, and those that the agent cannot
@@ -15,9 +16,8 @@ sealed record MergeBatch(IReadOnlyList<Manifest> Deltas, bool IsRewritten)
 }
 
 /// <summary>
-/// Which deltas to make one of. Deltas come every few seconds; so many of a level in a row, without a gap, become one
-/// of the next level, so that their number grows with the logarithm of time and each change is copied a few times only.
-/// Long ones are put together once: what remains is as large as objects should be.
+/// Selects the incremental backups to merge. A gapless run of one level becomes one backup of the next level, so their
+/// number grows logarithmically and each change is copied only a few times. Large ones are concatenated once.
 /// </summary>
 /// <example>
 /// A delta every 2 s makes 43,200 a day. At 10 writes a second they become 42, each rewritten twice; at 2,000 a second

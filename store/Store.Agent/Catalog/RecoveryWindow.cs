@@ -1,6 +1,6 @@
 namespace Store.Agent;
 
-/// <summary>Every moment from one to another can be restored; a single one where both are the same.</summary>
+/// <summary>A period in which every point in time can be restored. A lone full backup has equal bounds.</summary>
 /// <remarks>In whole seconds, and rounded up: who copies such a time finds the state that it stands for.</remarks>
 public sealed record RecoveryWindow(DateTimeOffset From, DateTimeOffset Until)
 {

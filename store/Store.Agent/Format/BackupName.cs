@@ -46,9 +46,7 @@ static partial class BackupName
 
     public static string Number(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
-    /// <param name="incarnation">Null for a cluster of members that know none.</param>
-    public static string FolderOf(string clusterId, string? incarnation) =>
-        incarnation is null ? clusterId : $"{clusterId}-{incarnation}";
+    public static string FolderOf(string clusterId, string incarnation) => $"{clusterId}-{incarnation}";
 
     public static string ManifestsOf(string folder) => folder + Manifests;
 

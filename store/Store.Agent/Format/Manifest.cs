@@ -49,14 +49,8 @@ public sealed record WrappedKey(string Id, string Recipient, byte[] Bytes);
 /// </summary>
 public sealed record Manifest
 {
-    /// <summary>Of one content. Several have a format of their own, so that a program that does not know them says
-    /// so.</summary>
-    public const int PlainFormat = 1;
-
-    public const int PackedFormat = 2;
-
-    /// <summary>With <see cref="DataKeys"/>.</summary>
-    public const int WrappedFormat = 3;
+    /// <summary>A reader rejects every other format, and names the version that wrote it.</summary>
+    public const int CurrentFormat = 1;
 
     public required int Format { get; init; }
 
@@ -68,8 +62,8 @@ public sealed record Manifest
     /// <summary>In hexadecimal, as etcd prints them.</summary>
     public required string ClusterId { get; init; }
 
-    /// <summary>Tells the cluster from others with the same id; null where its members know none.</summary>
-    public string? Incarnation { get; init; }
+    /// <summary>Distinguishes clusters that have the same ID.</summary>
+    public required string Incarnation { get; init; }
 
     public required string MemberId { get; init; }
 

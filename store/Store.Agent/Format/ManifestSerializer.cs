@@ -3,8 +3,9 @@ using System.Text.Json.Serialization;
 
 namespace Store.Agent;
 
-/// <summary>A manifest as it is stored. With a key nobody without it can lead from one backup's name to another's
-/// parts.</summary>
+/// <summary>
+/// Writes and reads manifests. With a key, a manifest cannot be altered to refer to another backup's parts.
+/// </summary>
 static class ManifestSerializer
 {
     public static byte[] Write(Manifest manifest, BackupKey? key) =>
@@ -31,10 +32,10 @@ static class ManifestSerializer
         if (!text.Holds(key))
             throw text.IsSecret ? OtherKey(name, text.Json, key!) : Damaged(name, "its checksum is wrong");
         var manifest = Parse(text.Json) ?? throw Damaged(name, "it is no manifest");
-        if (manifest.Format is < Manifest.PlainFormat or > Manifest.WrappedFormat)
+        if (manifest.Format != Manifest.CurrentFormat)
             throw new BackupException(
                 BackupFailure.Misconfigured,
-                $"{name}: format {manifest.Format}, this program knows those up to {Manifest.WrappedFormat};"
+                $"{name}: format {manifest.Format}, this program knows those up to {Manifest.CurrentFormat};"
                     + $" use the version {UntrustedText.Name(manifest.Version)} that wrote it"
             );
         return manifest;

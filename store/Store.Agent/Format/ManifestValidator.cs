@@ -1,8 +1,12 @@
+using System.Text.RegularExpressions;
+
 namespace Store.Agent;
 
-/// <summary>What holds for every manifest that an agent has ever written. Without a key anybody who can write to the
-/// bucket can make one, and its names become those of files and objects.</summary>
-static class ManifestValidator
+/// <summary>
+/// Validates a manifest. Without a key, anyone with write access to the bucket can create one, and its names become
+/// file and object names.
+/// </summary>
+static partial class ManifestValidator
 {
     /// <summary>That of a backup of some terabytes. A larger object is no manifest, and is not read.</summary>
     public const int BytesMax = 32 << 20;
@@ -16,7 +20,7 @@ static class ManifestValidator
     public static bool IsValid(Manifest manifest) =>
         IsName(manifest.Id)
         && IsNumber(manifest.ClusterId)
-        && (manifest.Incarnation is null || IsNumber(manifest.Incarnation))
+        && IsNumber(manifest.Incarnation)
         && manifest is { History: not null, MemberId: not null, Version: not null, Points.IsDefaultOrEmpty: false }
         && (manifest.KeyId is null || IsNumber(manifest.KeyId))
         && manifest
@@ -55,23 +59,12 @@ static class ManifestValidator
         && (long)content.FirstPart + content.PartCount <= manifest.Parts.Length
         && (content.DataKey is null || manifest.DataKeys?.Any(key => key.Id == content.DataKey) == true);
 
-    /// <summary>"20261127T203400Z-1f2e3d4c": nothing in it leads out of a folder.</summary>
-    public static bool IsName(string? id) =>
-        id is { Length: 25 }
-        && IsMadeOf(id.AsSpan(0, 8), char.IsAsciiDigit)
-        && id[8] == 'T'
-        && IsMadeOf(id.AsSpan(9, 6), char.IsAsciiDigit)
-        && id.AsSpan(15, 2) is "Z-"
-        && IsMadeOf(id.AsSpan(17), char.IsAsciiHexDigitLower);
+    /// <summary>Matches "20261127T203400Z-1f2e3d4c", which is safe to use in a path.</summary>
+    public static bool IsName(string? id) => id is not null && IdPattern().IsMatch(id);
 
-    /// <summary>"cdf818194e3a8c32".</summary>
-    static bool IsNumber(string? id) => id is { Length: 16 } && IsMadeOf(id, char.IsAsciiHexDigitLower);
+    /// <summary>Matches "cdf818194e3a8c32".</summary>
+    static bool IsNumber(string? id) => id is { Length: 16 } && id.All(char.IsAsciiHexDigitLower);
 
-    static bool IsMadeOf(ReadOnlySpan<char> text, Func<char, bool> wanted)
-    {
-        foreach (var letter in text)
-            if (!wanted(letter))
-                return false;
-        return true;
-    }
+    [GeneratedRegex(@"\A[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}\z", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex IdPattern();
 }

@@ -1,6 +1,8 @@
 namespace Store.Agent;
 
-/// <summary>What an agent is made of.</summary>
+/// <summary>
+/// The clients and components that the agent's loops share. They are recreated when the key file changes.
+/// </summary>
 sealed class AgentServices : IDisposable
 {
     static readonly TimeSpan KeyInterval = TimeSpan.FromSeconds(5);

@@ -3,9 +3,10 @@ using Store.Tls;
 
 namespace Store.Agent;
 
-/// <summary>Retention, merging, garbage: none of it is urgent, and all of it may be done by two agents at
-/// once.</summary>
-sealed class BackupCleanup(AgentOptions options, AgentServices parts, TimeProvider time, ILogger logger)
+/// <summary>
+/// Applies retention, merges incremental backups and collects garbage. Two agents may run it concurrently.
+/// </summary>
+sealed class BackupCleanup(AgentOptions options, AgentServices services, TimeProvider time, ILogger logger)
 {
     static readonly TimeSpan InspectionIntervalMax = TimeSpan.FromMinutes(10);
 
@@ -15,15 +16,18 @@ sealed class BackupCleanup(AgentOptions options, AgentServices parts, TimeProvid
 
     public async Task RunAsync(string folder, CancellationToken stopping)
     {
-        var content = await parts.Catalog.ReadAsync(folder, stopping);
+        var content = await services.Catalog.ReadAsync(folder, stopping);
         foreach (var expired in Expired(content, options.Retention, options.Schedule.FullInterval))
         {
-            await parts.Catalog.RemoveAsync(expired, stopping);
+            await services.Catalog.RemoveAsync(expired, stopping);
             AgentLog.Removed(logger, expired.Id, expired.To);
         }
-        if (MergePolicy.Next((await parts.Catalog.ReadAsync(folder, stopping)).Backups, parts.Reader.Opens) is { } run)
+        if (
+            MergePolicy.Next((await services.Catalog.ReadAsync(folder, stopping)).Backups, services.Reader.Opens) is
+            { } run
+        )
         {
-            var merged = await parts.Merge.RunAsync(
+            var merged = await services.Merge.RunAsync(
                 run,
                 BackupCreator.NewId(time.GetUtcNow()),
                 TokenBucket.ForBytes(options.FullRateLimit, burst: TimeSpan.FromSeconds(1), time),
@@ -37,7 +41,7 @@ sealed class BackupCleanup(AgentOptions options, AgentServices parts, TimeProvid
             return;
         var interval = options.GarbageGrace / 4;
         nextInspection = running + (interval < InspectionIntervalMax ? interval : InspectionIntervalMax);
-        var collected = await parts.Catalog.CollectGarbageAsync(folder, grace, stopping);
+        var collected = await services.Catalog.CollectGarbageAsync(folder, grace, stopping);
         if (collected > 0)
             AgentLog.CollectedGarbage(logger, collected);
     }

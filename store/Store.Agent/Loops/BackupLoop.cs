@@ -8,7 +8,13 @@ namespace Store.Agent;
 /// after a crash it goes on from what is there. An attempt that failed is only waited for, longer each time; it stands
 /// in no later one's way.
 /// </summary>
-sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState state, TimeProvider time, ILogger logger)
+sealed class BackupLoop(
+    AgentOptions options,
+    AgentServices services,
+    AgentState state,
+    TimeProvider time,
+    ILogger logger
+)
 {
     static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
     static readonly TimeSpan ListInterval = TimeSpan.FromSeconds(5);
@@ -43,7 +49,7 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
     TimeSpan nextRanking;
     string? toldTurn;
     IReadOnlyList<string> toldUnusable = [];
-    readonly BackupCleanup tidy = new(options, parts, time, logger);
+    readonly BackupCleanup tidy = new(options, services, time, logger);
     Task? tidying;
     TimeSpan nextTidy;
 
@@ -82,7 +88,7 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
     TimeSpan Report(BackupException failure, int failures)
     {
         var wait = Retries.Delay(failures);
-        state.Failed(failure, time.GetUtcNow());
+        state.RecordFailure(failure, time.GetUtcNow());
         AgentLog.AttemptFailed(logger, failure.Failure.ToString(), failure.Message, wait.TotalSeconds);
         return wait;
     }
@@ -90,7 +96,7 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
     /// <returns>Whether a delta was taken.</returns>
     async Task<bool> TurnAsync(CancellationToken stopping)
     {
-        var member = await parts.Member.StatusAsync(stopping);
+        var member = await services.Member.StatusAsync(stopping);
         if (!member.HasBegun)
         {
             Tell("the cluster has had no leader yet");
@@ -100,7 +106,7 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
         // Before the list is looked at: one from before the full backup's end would have another one taken.
         await EndFullAsync();
         var content = await ListAsync(member, now, stopping);
-        state.Looked(member, content, now);
+        state.Observe(member, content, now);
         var next = Decide(content, member, now);
         var newest = RecoveryPlan.Newest(content.Backups)?.Chain[^1];
         lastSequence = content.Backups.Max(backup => (long?)backup.Sequence) ?? 0;
@@ -158,7 +164,7 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
             && !(rank == 0 && Decide(last, member, now) is not NextBackup.Nothing)
         )
             return last;
-        known = await parts.Catalog.ReadAsync(member.Folder, stopping);
+        known = await services.Catalog.ReadAsync(member.Folder, stopping);
         folder = member.Folder;
         nextList = Running + (rank == 0 ? ListIntervalInTurn : ListInterval);
         var problems = known.UnusableSummary;
@@ -174,9 +180,9 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
     {
         if (Running < nextRanking)
             return;
-        var order = AgentRanking.Order(await parts.Member.AllAsync(stopping));
+        var order = AgentRanking.Order(await services.Member.AllAsync(stopping));
         rank = AgentRanking.RankOf(member.MemberId, order);
-        state.Ranked(rank);
+        state.SetRank(rank);
         Tell(AgentRanking.Words(rank, order));
         nextRanking = Running + RankingInterval;
     }
@@ -199,7 +205,7 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
             return false;
         var started = Running;
         nextDelta = started + options.Schedule.DeltaInterval;
-        var taking = parts.Taker.DeltaAsync(after, withHash: false, stopping);
+        var taking = services.Taker.DeltaAsync(after, withHash: false, stopping);
         // It may never end with what nobody else wants.
         if (await Task.WhenAny(taking, Task.Delay(PromptMax, time, stopping)) != taking)
             LowPriority.Take(leavesAtOnce: false);
@@ -209,7 +215,7 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
         LowPriority.Take(leavesAtOnce: Running - started <= PromptMax);
         known = null;
         if (delta is not null)
-            state.Took(delta, Running - started);
+            state.RecordBackup(delta, Running - started);
         else if (full is null && Running >= nextFull)
             full = FullAsync("the member's history does not go on from the last backup", newest, stopping);
         return delta is not null;
@@ -219,8 +225,8 @@ sealed class BackupLoop(AgentOptions options, AgentServices parts, AgentState st
     {
         AgentLog.TakingFull(logger, why);
         var started = Running;
-        var full = await parts.Taker.FullAsync(newest, lastSequence + 1, draft => begun = draft, stopping);
-        state.Took(full, Running - started);
+        var full = await services.Taker.FullAsync(newest, lastSequence + 1, draft => begun = draft, stopping);
+        state.RecordBackup(full, Running - started);
         AgentLog.TookFull(
             logger,
             full.Id,

@@ -10,68 +10,62 @@ namespace Store.Agent;
 /// Serves the member's queries about backups and compacted revisions (`Backup.ServeQueries`). The agent opens the
 /// stream, so it needs no additional port or credentials.
 /// </summary>
-sealed class QueryLoop(AgentServices parts, AgentState state, TimeProvider time, ILogger logger)
+sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider time, ILogger logger)
 {
     /// <summary>What differs between two old moments is read from both at once.</summary>
-    const int Lines = 2;
+    const int ConcurrentQueries = 2;
 
     static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Until the member has been updated.</summary>
-    static readonly TimeSpan UnknownInterval = TimeSpan.FromMinutes(1);
-
     public Task RunAsync(CancellationToken stopping) =>
-        Task.WhenAll(Enumerable.Range(0, Lines).Select(_ => WaitForQuestionsAsync(stopping)));
+        Task.WhenAll(Enumerable.Range(0, ConcurrentQueries).Select(_ => ServeAsync(stopping)));
 
-    async Task WaitForQuestionsAsync(CancellationToken stopping)
+    async Task ServeAsync(CancellationToken stopping)
     {
         while (!stopping.IsCancellationRequested)
         {
             var wait = TimeSpan.Zero;
             try
             {
-                await parts.Member.AskAsync(
-                    (channel, headers) => AnswerOneAsync(new(channel), headers, stopping),
+                await services.Member.AskAsync(
+                    (channel, headers) => ServeOneAsync(new(channel), headers, stopping),
                     stopping
                 );
             }
-            catch (Exception e)
+            catch (Exception)
             {
-                // The member is away, or nobody waits for the answer any more. Whatever it is: others take backups
-                // meanwhile, and go on.
-                wait = e.InnerException is RpcException { StatusCode: StatusCode.Unimplemented }
-                    ? UnknownInterval
-                    : RetryInterval;
+                // The member is unreachable or has canceled the query. Backups must continue in any case.
+                wait = RetryInterval;
             }
             await Task.Delay(wait, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <returns>False when the member ended the call without a question.</returns>
-    async Task<bool> AnswerOneAsync(Backup.BackupClient member, Metadata headers, CancellationToken stopping)
+    /// <returns>False when the member ended the call without a query.</returns>
+    async Task<bool> ServeOneAsync(Backup.BackupClient member, Metadata headers, CancellationToken stopping)
     {
         using var call = member.ServeQueries(headers, cancellationToken: stopping);
         if (!await call.ResponseStream.MoveNext(stopping))
             return false;
-        var question = call.ResponseStream.Current;
+        var query = call.ResponseStream.Current;
         using var awaited = LowPriority.Answer();
-        using var unwanted = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        using var canceled = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         // The member ends the call when it has all, or wants no more.
         var end = call
             .ResponseStream.MoveNext(stopping)
-            .ContinueWith(_ => unwanted.CancelAsync(), TaskScheduler.Default)
+            .ContinueWith(_ => canceled.CancelAsync(), TaskScheduler.Default)
             .Unwrap();
         try
         {
-            await AnswerAsync(question, call.RequestStream, unwanted.Token);
+            await AnswerAsync(query, call.RequestStream, canceled.Token);
         }
-        catch (Exception e) when (!unwanted.IsCancellationRequested)
+        catch (Exception e) when (!canceled.IsCancellationRequested)
         {
             var why = e is StorageException or BackendFormatException or IOException
                 ? e.Message
                 : BackupException.Of(e).Message;
             AgentLog.NotAnswered(logger, why);
-            await call.RequestStream.WriteAsync(new() { Error = why }, unwanted.Token);
+            await call.RequestStream.WriteAsync(new() { Error = why }, canceled.Token);
         }
         await call.RequestStream.CompleteAsync();
         await end;
@@ -79,30 +73,27 @@ sealed class QueryLoop(AgentServices parts, AgentState state, TimeProvider time,
     }
 
     async Task AnswerAsync(
-        AgentQuery question,
+        AgentQuery query,
         IClientStreamWriter<AgentResponse> answer,
         CancellationToken cancellationToken
     )
     {
-        if (question.QueryCase == AgentQuery.QueryOneofCase.Backups)
+        if (query.QueryCase == AgentQuery.QueryOneofCase.Backups)
         {
             var status = state.Status;
-            var drill = await parts.VerificationStore.LastAsync(status, cancellationToken);
+            var drill = await services.VerificationStore.LastAsync(status, cancellationToken);
             await answer.WriteAsync(new() { Backups = BackupsResponseMapper.Of(status, drill) }, cancellationToken);
             return;
         }
 
-        var folder = (await parts.Member.StatusAsync(cancellationToken)).Folder;
-        var content = await parts.Catalog.ReadAsync(folder, cancellationToken);
-        var past = new BackupHistoryReader(content, parts.Reader, parts.Scratch);
-        var pieces = question.QueryCase switch
+        var folder = (await services.Member.StatusAsync(cancellationToken)).Folder;
+        var content = await services.Catalog.ReadAsync(folder, cancellationToken);
+        var past = new BackupHistoryReader(content, services.Reader, services.Scratch);
+        var pieces = query.QueryCase switch
         {
-            AgentQuery.QueryOneofCase.Content => past.ContentAsync(question.Content, cancellationToken),
-            AgentQuery.QueryOneofCase.Changes => past.ChangesAsync(question.Changes, cancellationToken),
-            _ => throw new BackupException(
-                BackupFailure.Misconfigured,
-                "the backup agent is of an earlier version than the member, and does not know this question"
-            ),
+            AgentQuery.QueryOneofCase.Content => past.ContentAsync(query.Content, cancellationToken),
+            AgentQuery.QueryOneofCase.Changes => past.ChangesAsync(query.Changes, cancellationToken),
+            _ => throw new BackupException(BackupFailure.Misconfigured, "the backup agent does not support this query"),
         };
         await foreach (var piece in pieces)
             await answer.WriteAsync(piece, cancellationToken);

@@ -3,13 +3,13 @@ using Microsoft.Extensions.Logging;
 namespace Store.Agent;
 
 /// <summary>
-/// Has a drill from time to time, on the agent whose turn it is. Before it a delta is taken with the member's hash, so
-/// that there is something to compare. What is encrypted for a public key the agent can only read while it remembers
-/// what with (<see cref="DataKeys"/>): such a drill waits for the next full backup that the agent takes.
+/// Periodically verifies a restore on the active agent. It first takes an incremental backup with the member's hash.
+/// With public-key encryption the agent can read only its own recent backups (<see cref="DataKeys"/>), so verification
+/// then waits for the next full backup.
 /// </summary>
 sealed class VerificationLoop(
     AgentOptions options,
-    AgentServices parts,
+    AgentServices services,
     AgentState state,
     TimeProvider time,
     ILogger logger
@@ -37,7 +37,7 @@ sealed class VerificationLoop(
             wait = LookInterval;
             try
             {
-                if (state.IsFirst && await IsDueAsync(state.Status, stopping))
+                if (state.Status.Turn && await IsDueAsync(state.Status, stopping))
                     await DrillAsync(stopping);
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -60,7 +60,7 @@ sealed class VerificationLoop(
             return false;
         if (readOf == status.Folder && !IsDue(status))
             return false;
-        last = await parts.VerificationStore.ReadAsync(status.Folder, stopping);
+        last = await services.VerificationStore.ReadAsync(status.Folder, stopping);
         readOf = status.Folder;
         if (last is not null)
             state.SetVerification(last);
@@ -77,16 +77,16 @@ sealed class VerificationLoop(
 
     async Task DrillAsync(CancellationToken stopping)
     {
-        var folder = (await parts.Member.StatusAsync(stopping)).Folder;
-        var newest = RecoveryPlan.Newest((await parts.Catalog.ReadAsync(folder, stopping)).Backups);
-        if (newest is not null && !parts.Reader.Opens(newest))
+        var folder = (await services.Member.StatusAsync(stopping)).Folder;
+        var newest = RecoveryPlan.Newest((await services.Catalog.ReadAsync(folder, stopping)).Backups);
+        if (newest is not null && !services.Reader.Opens(newest))
         {
             unreadable = state.Status.LastFull?.Id;
             AgentLog.VerificationDeferred(logger, unreadable ?? "");
             return;
         }
-        var told = newest is null ? null : await parts.Taker.DeltaAsync(newest.Chain[^1], withHash: true, stopping);
-        var result = await parts.RestoreVerifier.RunAsync(folder, told, stopping);
+        var told = newest is null ? null : await services.Taker.DeltaAsync(newest.Chain[^1], withHash: true, stopping);
+        var result = await services.RestoreVerifier.RunAsync(folder, told, stopping);
         (last, readOf) = (result, folder);
         await KeepAsync(folder, result, stopping);
         state.SetVerification(result);
@@ -102,7 +102,7 @@ sealed class VerificationLoop(
     {
         try
         {
-            await parts.VerificationStore.WriteAsync(folder, result, stopping);
+            await services.VerificationStore.WriteAsync(folder, result, stopping);
         }
         catch (BackupException e)
         {

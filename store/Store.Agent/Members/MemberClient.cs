@@ -35,38 +35,26 @@ public sealed class MemberClient : IDisposable
     {
         this.options = options;
         if (options.CaFile is { } file)
-            _ = CertificateFiles.Authorities(file);
+            _ = CertificateFiles.ReadCas(file);
         channel = Open(options.Endpoint);
     }
 
-    /// <summary>Whether it can be reached, which every user may ask.</summary>
-    public Task ReachAsync(CancellationToken cancellationToken) => StatusAsync(channel, cancellationToken);
+    /// <summary>Returns the status without the incarnation. It needs no role, and works with etcd too.</summary>
+    public Task<MemberStatus> ReachAsync(CancellationToken cancellationToken) =>
+        StatusAsync(channel, cancellationToken);
 
-    /// <summary>For the users of backups.</summary>
-    public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken) =>
-        await StatusAsync(channel, cancellationToken) with
-        {
-            Incarnation = await IncarnationAsync(cancellationToken),
-        };
-
-    /// <summary>Asked each time: behind the same address there may be another store by now.</summary>
-    async Task<string?> IncarnationAsync(CancellationToken cancellationToken)
+    /// <summary>Queries the incarnation every time, since another cluster may have taken over the address.</summary>
+    public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            var cluster = await CallAsync(
-                headers =>
-                    new Backup.BackupClient(channel)
-                        .ClusterAsync(new(), headers, Deadline, cancellationToken)
-                        .ResponseAsync,
-                cancellationToken
-            );
-            return cluster.Incarnation == 0 ? "" : BackupName.Number(cluster.Incarnation);
-        }
-        catch (BackupException e) when (e.InnerException is RpcException { StatusCode: StatusCode.Unimplemented })
-        {
-            return null;
-        }
+        var status = await StatusAsync(channel, cancellationToken);
+        var cluster = await CallAsync(
+            headers =>
+                new Backup.BackupClient(channel)
+                    .ClusterAsync(new(), headers, Deadline, cancellationToken)
+                    .ResponseAsync,
+            cancellationToken
+        );
+        return cluster.Incarnation == 0 ? status : status with { Incarnation = BackupName.Number(cluster.Incarnation) };
     }
 
     /// <summary>Of all members that answer in time, without incarnations; each is asked at the first of its client
@@ -157,10 +145,7 @@ public sealed class MemberClient : IDisposable
         }
         catch (RpcException e)
         {
-            var hint =
-                e.StatusCode == StatusCode.Unimplemented
-                    ? "; the agent needs a store of its own version or later, not etcd"
-                    : "";
+            var hint = e.StatusCode == StatusCode.Unimplemented ? "; the agent needs a store, not etcd" : "";
             throw new BackupException(
                 BackupFailure.Member,
                 $"the member answered: {e.Status.Detail} ({e.StatusCode}){hint}",
@@ -281,18 +266,13 @@ public sealed class MemberClient : IDisposable
             // Docker gives its containers HTTP_PROXY. .NET would ask that one for a member at 127.0.0.1, too, and a
             // proxy does not pass on what is gRPC in clear.
             UseProxy = false,
+            SslOptions = new ServerConnector(endpoint, options.CaFile, "give its authority with --cacert").SslOptions(
+                options.InsecureSkipVerify
+            ),
         };
-        handler.SslOptions.RemoteCertificateValidationCallback = new ServerConnector(
-            endpoint,
-            options.CaFile,
-            "give its authority with --cacert"
-        ).IsTrusted;
-#pragma warning disable CA5359 // Somebody has said --insecure-skip-tls-verify.
-        if (options.InsecureSkipVerify)
-            handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-#pragma warning restore CA5359
         if (options is { CertFile: { } cert, KeyFile: { } key })
-            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => CertificateFiles.Own(cert, key);
+            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) =>
+                CertificateFiles.ReadCertificate(cert, key);
         return GrpcChannel.ForAddress(
             endpoint,
             new()

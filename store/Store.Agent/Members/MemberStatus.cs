@@ -12,9 +12,8 @@ public readonly record struct MemberStatus(
     bool IsLearner
 )
 {
-    /// <summary>Tells its cluster from others with the same id; null where the member knows none, empty until the first
-    /// leader has made it.</summary>
-    public string? Incarnation { get; init; }
+    /// <summary>Distinguishes clusters that have the same ID. Empty until the first leader has chosen it.</summary>
+    public string Incarnation { get; init; } = "";
 
     /// <summary>Before, nobody can tell whose backups are whose.</summary>
     public bool HasBegun => Incarnation is not "";

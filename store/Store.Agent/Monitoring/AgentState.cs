@@ -1,64 +1,37 @@
 namespace Store.Agent;
 
-/// <summary>What loops tell, and reports read. One loop writes each part.</summary>
+/// <summary>The agent's status, written by its loops and read by metrics and endpoints.</summary>
 sealed class AgentState
 {
     public const int OlderMax = 100;
 
-    static readonly AgentStatus Unknown = new(
-        "",
-        null,
-        "",
-        "",
-        false,
-        null,
-        [],
-        null,
-        0,
-        0,
-        0,
-        null,
-        null,
-        [],
-        null,
-        null
-    );
-
+    /// <summary>Serializes the updates. Readers need no lock, since the values are immutable.</summary>
     readonly Lock gate = new();
-    FullBackupRequest? wanted;
-    int unusable;
-    AgentStatus status = Unknown;
+    volatile AgentStatus status = new();
+    volatile FullBackupRequest? wanted;
+    volatile int unusable;
 
-    public AgentStatus Status
-    {
-        get
-        {
-            lock (gate)
-                return status;
-        }
-    }
+    public AgentStatus Status => status;
 
-    /// <summary>Listed backups that cannot be used.</summary>
-    public int Unusable
-    {
-        get
-        {
-            lock (gate)
-                return unusable;
-        }
-    }
+    /// <summary>The number of listed backups that cannot be used.</summary>
+    public int Unusable => unusable;
 
-    /// <summary>No other agent is to be waited for.</summary>
-    public bool IsFirst => Status.Turn;
+    /// <summary>The last request for a full backup, if any.</summary>
+    public FullBackupRequest? Wanted => wanted;
 
     /// <summary>What was known of another place, or with another key, says nothing of this one.</summary>
-    public void At(string location, string? publicKey)
+    public void Reset(string location, string? publicKey)
     {
         lock (gate)
-            status = Unknown with { Location = location, PublicKey = publicKey, LastFailure = status.LastFailure };
+            status = new()
+            {
+                Location = location,
+                PublicKey = publicKey,
+                LastFailure = status.LastFailure,
+            };
     }
 
-    public void Looked(MemberStatus member, CatalogContent content, DateTimeOffset now)
+    public void Observe(MemberStatus member, CatalogContent content, DateTimeOffset now)
     {
         var newest = RecoveryPlan.Newest(content.Backups);
         var end = newest?.Chain[^1];
@@ -91,26 +64,16 @@ sealed class AgentState
         }
     }
 
-    /// <summary>Null when nobody has asked for a full backup.</summary>
-    public FullBackupRequest? Wanted
-    {
-        get
-        {
-            lock (gate)
-                return wanted;
-        }
-    }
-
     /// <summary>Asking twice is asking once: what is wanted is that there is a newer one.</summary>
     /// <param name="after">See <see cref="FullBackupRequest.After"/>.</param>
-    public void Want(string after, DateTimeOffset now)
+    public void RequestFull(string after, DateTimeOffset now)
     {
         lock (gate)
             if (wanted?.After != after || now < wanted.Since)
                 wanted = new(after, now);
     }
 
-    public void Ranked(int? rank)
+    public void SetRank(int? rank)
     {
         lock (gate)
             status = status with { Turn = rank == 0 };
@@ -118,7 +81,7 @@ sealed class AgentState
 
     /// <summary>What can be restored with it is seen at the next look: it may need another one that is under way, or be
     /// older than what is there.</summary>
-    public void Took(Manifest taken, TimeSpan took)
+    public void RecordBackup(Manifest taken, TimeSpan took)
     {
         AgentMetrics.Took(taken, took);
         lock (gate)
@@ -131,7 +94,7 @@ sealed class AgentState
         }
     }
 
-    public void Failed(BackupException failure, DateTimeOffset now)
+    public void RecordFailure(BackupException failure, DateTimeOffset now)
     {
         AgentMetrics.Failures.Add(1, new KeyValuePair<string, object?>("reason", failure.Failure.ToString()));
         lock (gate)

@@ -3,43 +3,50 @@ namespace Store.Agent;
 /// <param name="Failure">One of <see cref="BackupFailure"/>.</param>
 public sealed record FailedAttempt(DateTimeOffset At, string Failure, string Message);
 
-/// <summary>What one backup was, for reports.</summary>
+/// <summary>A backup as the status reports it.</summary>
 public sealed record BackupSummary(string Id, long Revision, DateTimeOffset Time, long Bytes, long StoredBytes)
 {
     public static BackupSummary Of(Manifest manifest) =>
         new(manifest.Id, manifest.To, manifest.Time, manifest.PlainBytes, manifest.StoredBytes);
 }
 
-/// <summary>What the agent knows of the backups, as `/status` tells it. Computed from the catalog at every look,
-/// never latched.</summary>
-/// <param name="PublicKey">Whose private key alone reads what is written; null where one key does both, or there is
-/// none.</param>
-/// <param name="Folder">Of this cluster's backups, at the location.</param>
-/// <param name="RecoverableFrom">Every moment from here on can be restored.</param>
-/// <param name="Older">What can be restored of before, oldest first; the newest <see cref="AgentState.OlderMax"/> of
-/// them.</param>
-/// <param name="RecoverableTo">Everything that was acknowledged before can be restored; null while nothing can.</param>
-/// <param name="Unusable">See <see cref="CatalogContent.UnusableSummary"/>.</param>
-/// <param name="LastFailure">Of this agent, with its time; a success since then does not remove it.</param>
-public sealed record AgentStatus(
-    string Location,
-    string? PublicKey,
-    string ClusterId,
-    string Folder,
-    bool Turn,
-    DateTimeOffset? RecoverableFrom,
-    IReadOnlyList<RecoveryWindow> Older,
-    DateTimeOffset? RecoverableTo,
-    long RecoverableRevision,
-    int Fulls,
-    int Deltas,
-    BackupSummary? LastFull,
-    BackupSummary? LastDelta,
-    IReadOnlyList<string> Unusable,
-    FailedAttempt? LastFailure,
-    VerificationResult? LastDrill
-)
+/// <summary>The response of `/status`. It is recomputed from the catalog on every iteration of the backup
+/// loop.</summary>
+public sealed record AgentStatus
 {
+    public string Location { get; init; } = "";
+
+    /// <summary>The ID of the public key that backups are encrypted for, if any.</summary>
+    public string? PublicKey { get; init; }
+    public string ClusterId { get; init; } = "";
+
+    /// <summary>The directory of this cluster's backups at the location.</summary>
+    public string Folder { get; init; } = "";
+
+    /// <summary>Whether this agent is the one that takes the backups.</summary>
+    public bool Turn { get; init; }
+
+    /// <summary>Every point in time from here on can be restored.</summary>
+    public DateTimeOffset? RecoverableFrom { get; init; }
+
+    /// <summary>Up to <see cref="AgentState.OlderMax"/> earlier windows, oldest first.</summary>
+    public IReadOnlyList<RecoveryWindow> Older { get; init; } = [];
+
+    /// <summary>Every write acknowledged before this time can be restored.</summary>
+    public DateTimeOffset? RecoverableTo { get; init; }
+    public long RecoverableRevision { get; init; }
+    public int Fulls { get; init; }
+    public int Deltas { get; init; }
+    public BackupSummary? LastFull { get; init; }
+    public BackupSummary? LastDelta { get; init; }
+
+    /// <summary>See <see cref="CatalogContent.UnusableSummary"/>.</summary>
+    public IReadOnlyList<string> Unusable { get; init; } = [];
+
+    /// <summary>A later success does not clear it.</summary>
+    public FailedAttempt? LastFailure { get; init; }
+    public VerificationResult? LastDrill { get; init; }
+
     /// <summary>Empty unless a clock was wrong.</summary>
     public IReadOnlyList<AmbiguousPeriod> Ambiguous { get; init; } = [];
 }

@@ -2,7 +2,7 @@ using Store.Protocol.History;
 
 namespace Store.Agent;
 
-/// <summary>What the agent knows of the backups, for its member.</summary>
+/// <summary>Converts the agent's status to the response that its member receives.</summary>
 static class BackupsResponseMapper
 {
     public static BackupsResponse Of(AgentStatus status, VerificationResult? lastDrill)

@@ -4,9 +4,8 @@ using System.Text.Json.Serialization;
 namespace Store.Agent;
 
 /// <summary>
-/// The last drill of a cluster, kept beside its backups: agents restart and take turns, and the interval from one drill
-/// to the next is the cluster's. Sealed as manifests are, so that with a key nobody without it can say that a drill was
-/// held.
+/// Stores a cluster's last verification result with its backups, so that the interval survives restarts and failovers.
+/// The result is signed like a manifest.
 /// </summary>
 sealed class VerificationStore(IBackupTarget target, BackupKey? key)
 {

@@ -6,7 +6,7 @@ using Store.State;
 
 namespace Store.Agent;
 
-/// <summary>Reads from backups what a member's own history has no more.</summary>
+/// <summary>Reads revisions from backups that the member has already compacted.</summary>
 /// <param name="content">Of the member's cluster alone.</param>
 sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, ScratchSpace scratch)
 {

@@ -5,8 +5,10 @@ using Store.Storage;
 
 namespace Store.Agent;
 
-/// <summary>What backups hold of a range of keys, opened so that it can be asked as a member's own history. It lies in
-/// scratch, and is gone when it is disposed of.</summary>
+/// <summary>
+/// A key range restored from backups into scratch space, queryable like a member's history. Disposing of it deletes the
+/// files.
+/// </summary>
 sealed class RestoredRange : IDisposable
 {
     readonly string folder;

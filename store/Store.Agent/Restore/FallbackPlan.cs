@@ -1,7 +1,9 @@
 namespace Store.Agent;
 
-/// <summary>Looks for what can be restored in place of a plan that met damage. What is offered was read, so that nobody
-/// is sent from one damaged backup to the next.</summary>
+/// <summary>
+/// Finds an older state to restore when a backup is damaged. It reads the candidates, so that it never suggests another
+/// damaged backup.
+/// </summary>
 public static class FallbackPlan
 {
     /// <param name="failed">Whose chain was read up to the damaged backup.</param>

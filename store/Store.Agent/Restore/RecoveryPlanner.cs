@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Store.Agent;
 
-/// <summary>Finds what to restore, over all clusters at a location.</summary>
+/// <summary>Selects the backups to restore, among all clusters at a location.</summary>
 public static class RecoveryPlanner
 {
     /// <summary>Deltas without a revision are further apart. The names of backups have the agent's time, and their
@@ -150,9 +150,8 @@ public static class RecoveryPlanner
     /// where there are backups of several, each is named by its incarnation.
     /// </summary>
     public static string NameOf(CatalogContent content, Manifest backup) =>
-        backup.Incarnation is { } incarnation
-        && content.Backups.Any(other => other.ClusterId == backup.ClusterId && other.Folder != backup.Folder)
-            ? incarnation
+        content.Backups.Any(other => other.ClusterId == backup.ClusterId && other.Folder != backup.Folder)
+            ? backup.Incarnation
             : backup.ClusterId;
 
     static bool IsOf(Manifest backup, string cluster) =>

@@ -22,20 +22,18 @@ public sealed class SnapshotDownload(string path, Action<long> sized)
                 $"{target.Location}: there is no object {name}; name the file that etcdctl snapshot save wrote"
             );
         sized(found.Bytes);
-        await WriteAsync(async file =>
+        await using var file = PrivateFile.Create(path, Disk.CallBytesMax);
+        for (var at = 0L; at < found.Bytes; )
         {
-            for (var at = 0L; at < found.Bytes; )
-            {
-                var piece = await target.GetAsync(name, at, PieceBytes, cancellationToken);
-                if (piece is not { Length: > 0 })
-                    throw new BackupException(
-                        BackupFailure.Unreachable,
-                        $"{target.Location}: the object {name} was replaced while it was read"
-                    );
-                await file.WriteAsync(piece, cancellationToken);
-                at += piece.Length;
-            }
-        });
+            var piece = await target.GetAsync(name, at, PieceBytes, cancellationToken);
+            if (piece is not { Length: > 0 })
+                throw new BackupException(
+                    BackupFailure.Unreachable,
+                    $"{target.Location}: the object {name} was replaced while it was read"
+                );
+            await file.WriteAsync(piece, cancellationToken);
+            at += piece.Length;
+        }
     }
 
     /// <summary>From a server of files.</summary>
@@ -56,15 +54,13 @@ public sealed class SnapshotDownload(string path, Action<long> sized)
             if (answer.Content.Headers.ContentLength is { } bytes)
                 sized(bytes);
             await using var body = await answer.Content.ReadAsStreamAsync(silence.Token);
-            await WriteAsync(async file =>
+            await using var file = PrivateFile.Create(path, Disk.CallBytesMax);
+            var piece = new byte[Disk.CallBytesMax];
+            while (await body.ReadAsync(piece, silence.Token) is > 0 and var count)
             {
-                var piece = new byte[Disk.CallBytesMax];
-                while (await body.ReadAsync(piece, silence.Token) is > 0 and var count)
-                {
-                    silence.CancelAfter(IdleTimeout);
-                    await file.WriteAsync(piece.AsMemory(0, count), cancellationToken);
-                }
-            });
+                silence.CancelAfter(IdleTimeout);
+                await file.WriteAsync(piece.AsMemory(0, count), cancellationToken);
+            }
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
         {
@@ -74,12 +70,6 @@ public sealed class SnapshotDownload(string path, Action<long> sized)
                 : connections.FailureOf(e)!.Value;
             throw new BackupException(failure, $"{name}: {message}", e);
         }
-    }
-
-    async Task WriteAsync(Func<FileStream, Task> write)
-    {
-        await using var file = PrivateFile.Create(path, Disk.CallBytesMax);
-        await write(file);
     }
 
     static BackupException Refused(string name, HttpResponseMessage answer, ServerConnector connections) =>

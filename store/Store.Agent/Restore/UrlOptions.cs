@@ -1,5 +1,5 @@
 using System.Net;
-using System.Net.Sockets;
+using Store.Tls;
 
 namespace Store.Agent;
 
@@ -54,16 +54,6 @@ public sealed record UrlOptions(string? AuthorizationFile, string? CaFile, bool 
                 $"{host} has no public address, and only those are allowed; put the file into a volume or"
                     + " bucket, or have the operator allow the URL (--allowed-snapshot-urls)"
             );
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(addresses, port, cancellationToken);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+        return await SocketDialer.ConnectAsync(addresses, port, cancellationToken);
     }
 }

@@ -38,12 +38,12 @@ public static class AgentProcess
         AgentLog.Serving(logger, options.ListenUrl.ToString(), options.ControlUrl?.ToString() ?? "");
         while (await OpenAsync(options, version, state, logger, stopping) is { } opened)
         {
-            using var parts = opened;
+            using var services = opened;
             AgentLog.Starting(
                 logger,
                 version,
                 options.Member.Endpoint.ToString(),
-                parts.Location,
+                services.Location,
                 options.EncryptionKeyFile is not null,
                 options.Schedule.DeltaInterval.TotalSeconds,
                 options.Schedule.FullInterval.TotalSeconds
@@ -52,13 +52,16 @@ public static class AgentProcess
             try
             {
                 await Task.WhenAll(
-                    UntilOneEnds(new BackupLoop(options, parts, state, TimeProvider.System, logger).RunAsync, ending),
                     UntilOneEnds(
-                        new VerificationLoop(options, parts, state, TimeProvider.System, logger).RunAsync,
+                        new BackupLoop(options, services, state, TimeProvider.System, logger).RunAsync,
                         ending
                     ),
-                    UntilOneEnds(new QueryLoop(parts, state, TimeProvider.System, logger).RunAsync, ending),
-                    UntilOneEnds(parts.UntilKeyIsReplacedAsync, ending)
+                    UntilOneEnds(
+                        new VerificationLoop(options, services, state, TimeProvider.System, logger).RunAsync,
+                        ending
+                    ),
+                    UntilOneEnds(new QueryLoop(services, state, TimeProvider.System, logger).RunAsync, ending),
+                    UntilOneEnds(services.UntilKeyIsReplacedAsync, ending)
                 );
                 if (!stopping.IsCancellationRequested)
                     AgentLog.KeyReplaced(logger);
@@ -86,9 +89,9 @@ public static class AgentProcess
         {
             try
             {
-                var parts = new AgentServices(options, version, TimeProvider.System);
-                state.At(parts.Location, parts.Reader.Recipient);
-                return parts;
+                var services = new AgentServices(options, version, TimeProvider.System);
+                state.Reset(services.Location, services.Reader.Recipient);
+                return services;
             }
             catch (Exception e)
             {
@@ -101,7 +104,7 @@ public static class AgentProcess
     static async Task WaitAsync(Exception e, AgentState state, ILogger logger, CancellationToken stopping)
     {
         var failure = BackupException.Of(e);
-        state.Failed(failure, TimeProvider.System.GetUtcNow());
+        state.RecordFailure(failure, TimeProvider.System.GetUtcNow());
         AgentLog.AttemptFailed(logger, failure.Failure.ToString(), failure.Message, FilesInterval.TotalSeconds);
         await Task.Delay(FilesInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

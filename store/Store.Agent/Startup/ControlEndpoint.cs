@@ -65,13 +65,13 @@ static class ControlEndpoint
     static SslServerAuthenticationOptions Handshake(string ca, string cert, string key) =>
         new()
         {
-            ServerCertificate = CertificateFiles.Own(cert, key),
+            ServerCertificate = CertificateFiles.ReadCertificate(cert, key),
             ClientCertificateRequired = true,
             AllowTlsResume = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
                 certificate is X509Certificate2 shown
-                && CertificateFiles
-                    .Judge(shown, chain, CertificateFiles.Authorities(ca), ChainValidator.ClientAuth)
+                && ChainValidator
+                    .Validate(shown, chain, CertificateFiles.ReadCas(ca), ChainValidator.ClientAuth)
                     .IsTrusted,
         };
 

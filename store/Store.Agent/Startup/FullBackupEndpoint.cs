@@ -34,7 +34,7 @@ static class FullBackupEndpoint
                 "say which full backup is to have a newer one: /full?after=ID, with the id of lastFull in /status"
             );
         if (code == StatusCodes.Status202Accepted)
-            state.Want(after, TimeProvider.System.GetUtcNow());
+            state.RequestFull(after, TimeProvider.System.GetUtcNow());
         http.Response.StatusCode = code;
         return http.Response.WriteAsync(words + "\n");
     }

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Hosting;
 
 namespace Store.Agent;
 
-/// <summary>Where somebody listens beside a member.</summary>
+/// <summary>Starts the HTTP server of a process that runs next to a member.</summary>
 public static class SidecarServer
 {
     /// <summary>What is told there is no secret, and changes nothing.</summary>

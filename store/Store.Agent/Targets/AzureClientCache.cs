@@ -6,8 +6,8 @@ using Azure.Storage.Blobs;
 namespace Store.Agent;
 
 /// <summary>
-/// A client for a container with the credentials of this moment: they are read anew for each request, so that replaced
-/// ones need no restart, and a client is only made anew when they have changed.
+/// Provides a container client with the current credentials. It rereads them for every request, so rotation needs no
+/// restart.
 /// </summary>
 sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
 {

@@ -7,160 +7,98 @@ namespace Store.Agent;
 
 /// <summary>A container of Azure's blob service, or of a server that speaks like it. A manifest is put with
 /// If-None-Match, which the service keeps to the letter.</summary>
-public sealed class AzureTarget : IBackupTarget
+public sealed class AzureTarget : ObjectStoreTarget
 {
-    readonly LocationOptions.Azure options;
     readonly int pageMax;
-    readonly ServerConnector connections;
     readonly HttpClient http;
-    readonly AzureClientCache access;
-    readonly RequestRetrier requests;
+    readonly AzureClientCache clients;
 
-    /// <param name="pageMax">How many objects one answer lists.</param>
+    /// <param name="pageMax">The number of objects in one page of a listing.</param>
     public AzureTarget(LocationOptions.Azure options, int pageMax = 5000)
+        : base(
+            $"azblob://{options.Container}/{options.Prefix}",
+            options,
+            new(options.Endpoint, caFile: null, "name a file with its authority in the variable SSL_CERT_FILE")
+        )
     {
-        this.options = options;
         this.pageMax = pageMax;
-        connections = new(
-            options.Endpoint,
-            caFile: null,
-            "name a file with its authority in the variable SSL_CERT_FILE"
-        );
-        http = new(new BoundedResponseHandler(connections.Handler(options.RequestMax / 6), followsAmazon: false))
+        http = new(new BoundedResponseHandler(Connector.Handler(options.RequestMax / 6), followsAmazon: false))
         {
             Timeout = Timeout.InfiniteTimeSpan,
         };
-        access = new(options, http);
-        requests = new(Location, options.RequestMax, options.FirstPause, connections, FailureOf);
+        clients = new(options, http);
     }
 
-    public string Location => $"azblob://{options.Container}/{options.Prefix}";
+    public override void Dispose() => http.Dispose();
 
-    public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
-        requests.RunAsync(
-            async limit =>
-            {
-                await Blob(name).UploadAsync(BinaryData.FromBytes(content), new BlobUploadOptions(), limit);
-                return true;
-            },
-            cancellationToken
-        );
-
-    public Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
-        requests.RunAsync(
-            async limit =>
-            {
-                try
-                {
-                    await Blob(name)
-                        .UploadAsync(
-                            BinaryData.FromBytes(content),
-                            new BlobUploadOptions { Conditions = new() { IfNoneMatch = ETag.All } },
-                            limit
-                        );
-                    return true;
-                }
-                catch (RequestFailedException e)
-                    when (e.ErrorCode == BlobErrorCode.BlobAlreadyExists || e.ErrorCode == BlobErrorCode.ConditionNotMet
-                    )
-                {
-                    return false;
-                }
-            },
-            cancellationToken
-        );
-
-    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
-        GetAsync(name, int.MaxValue, cancellationToken);
-
-    public Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
-        requests.RunAsync(
-            async limit =>
-            {
-                try
-                {
-                    using var answer = (await Blob(name).DownloadStreamingAsync(cancellationToken: limit)).Value;
-                    if (answer.Details.ContentLength > bytesMax)
-                        throw IBackupTarget.TooLarge(Location, name, bytesMax);
-                    return await RequestRetrier.BodyAsync(answer.Content, answer.Details.ContentLength, limit);
-                }
-                catch (RequestFailedException e) when (e.ErrorCode == BlobErrorCode.BlobNotFound)
-                {
-                    return null;
-                }
-            },
-            cancellationToken
-        );
-
-    public Task<byte[]?> GetAsync(string name, long from, int bytes, CancellationToken cancellationToken) =>
-        requests.RunAsync(
-            async limit =>
-            {
-                try
-                {
-                    var range = new BlobDownloadOptions { Range = new(from, bytes) };
-                    using var answer = (await Blob(name).DownloadStreamingAsync(range, limit)).Value;
-                    return await RequestRetrier.BodyAsync(
-                        answer.Content,
-                        Math.Min(answer.Details.ContentLength, bytes),
-                        limit
-                    );
-                }
-                catch (RequestFailedException e) when (e.ErrorCode == BlobErrorCode.BlobNotFound)
-                {
-                    return null;
-                }
-            },
-            cancellationToken
-        );
-
-    public async Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken)
+    private protected override async Task<bool> UploadAsync(
+        string key,
+        ReadOnlyMemory<byte> content,
+        bool ifAbsent,
+        CancellationToken timeout
+    )
     {
-        var listed = new ObjectListing(Location, options.KeyOf(""), options.KeyOf(prefix));
-        for (string? next = null; ; )
+        var request = new BlobUploadOptions { Conditions = ifAbsent ? new() { IfNoneMatch = ETag.All } : null };
+        try
         {
-            var page = await requests.RunAsync(
-                limit => PageAsync(options.KeyOf(prefix), next, limit),
-                cancellationToken
-            );
-            foreach (var blob in page.Values)
-                listed.Add(
-                    blob.Name,
-                    blob.Properties?.ContentLength ?? 0,
-                    blob.Properties?.LastModified ?? DateTimeOffset.MinValue
-                );
-            if (string.IsNullOrEmpty(page.ContinuationToken))
-                return listed.All;
-            next = listed.GoOn(page.ContinuationToken);
+            await Blob(key).UploadAsync(BinaryData.FromBytes(content), request, timeout);
+            return true;
+        }
+        catch (RequestFailedException e)
+            when (ifAbsent
+                && (e.ErrorCode == BlobErrorCode.BlobAlreadyExists || e.ErrorCode == BlobErrorCode.ConditionNotMet)
+            )
+        {
+            return false;
         }
     }
 
-    public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
-        requests.RunAsync(
-            async limit =>
-            {
-                await Blob(name).DeleteIfExistsAsync(DeleteSnapshotsOption.IncludeSnapshots, cancellationToken: limit);
-                return true;
-            },
-            cancellationToken
-        );
-
-    public void Dispose() => http.Dispose();
-
-    async Task<Page<BlobItem>> PageAsync(string prefix, string? from, CancellationToken limit)
+    private protected override async Task<byte[]?> DownloadAsync(
+        string key,
+        (long From, int Bytes)? range,
+        BodyReader read,
+        CancellationToken timeout
+    )
     {
-        await using var pages = access
-            .Container.GetBlobsAsync(new GetBlobsOptions { Prefix = prefix }, limit)
-            .AsPages(from, pageMax)
-            .GetAsyncEnumerator(limit);
-        return await pages.MoveNextAsync()
-            ? pages.Current
-            : throw new IOException("the list of blobs came without a page");
+        var request = range is var (from, bytes) ? new BlobDownloadOptions { Range = new(from, bytes) } : null;
+        try
+        {
+            using var response = (await Blob(key).DownloadStreamingAsync(request, timeout)).Value;
+            return await read(response.Content, response.Details.ContentLength, timeout);
+        }
+        catch (RequestFailedException e) when (e.ErrorCode == BlobErrorCode.BlobNotFound)
+        {
+            return null;
+        }
     }
 
-    BlobClient Blob(string name) => access.Container.GetBlobClient(options.KeyOf(name));
+    private protected override async Task<string?> ListPageAsync(
+        string prefix,
+        string? page,
+        ObjectListing listing,
+        CancellationToken timeout
+    )
+    {
+        var pages = clients
+            .Container.GetBlobsAsync(new GetBlobsOptions { Prefix = prefix }, timeout)
+            .AsPages(page, pageMax);
+        var response = await pages.FirstOrDefaultAsync(timeout)
+            ?? throw new IOException("the list of blobs came without a page");
+        foreach (var blob in response.Values)
+            listing.Add(
+                blob.Name,
+                blob.Properties?.ContentLength ?? 0,
+                blob.Properties?.LastModified ?? DateTimeOffset.MinValue
+            );
+        return string.IsNullOrEmpty(response.ContinuationToken) ? null : response.ContinuationToken;
+    }
 
-    (BackupFailure, string)? FailureOf(Exception e) =>
+    private protected override Task RemoveAsync(string key, CancellationToken timeout) =>
+        Blob(key).DeleteIfExistsAsync(DeleteSnapshotsOption.IncludeSnapshots, cancellationToken: timeout);
+
+    BlobClient Blob(string key) => clients.Container.GetBlobClient(key);
+
+    private protected override (BackupFailure, string)? FailureOf(Exception e) =>
         e switch
         {
             // That one is lost for now. A failure of the place would keep all others from being used, too.
@@ -175,7 +113,7 @@ public sealed class AzureTarget : IBackupTarget
                 RequestRetrier.Refusal(answer.Status, answer.ErrorCode)
                     + (
                         answer is { Status: (int)HttpStatusCode.BadRequest, ErrorCode: null or "" }
-                            ? connections.AskFor("https")
+                            ? Connector.AskFor("https")
                             : ""
                     )
             ),

@@ -1,8 +1,8 @@
 namespace Store.Agent;
 
 /// <summary>
-/// Stands between a server's client and the network. The clients take errors and lists into memory whole, however long
-/// they are, and Amazon's sends signed requests to wherever an answer leads.
+/// Limits what the storage SDKs receive. They buffer errors and listings of any size, and the AWS SDK follows redirects
+/// with signed requests.
 /// </summary>
 /// <param name="followsAmazon">Where nobody has named an endpoint: a new bucket is elsewhere at first.</param>
 sealed class BoundedResponseHandler(HttpMessageHandler network, bool followsAmazon) : DelegatingHandler(network)
@@ -17,24 +17,20 @@ sealed class BoundedResponseHandler(HttpMessageHandler network, bool followsAmaz
         CancellationToken cancellationToken
     )
     {
-        var answer = await base.SendAsync(request, cancellationToken);
+        var response = await base.SendAsync(request, cancellationToken);
         try
         {
-            if (!(followsAmazon && IsAmazons(answer.Headers.Location)))
-                answer.Headers.Remove("Location");
+            if (!(followsAmazon && IsAmazons(response.Headers.Location)))
+                response.Headers.Remove("Location");
             // Its reader stops after as many bytes as it wants.
-            if (answer.IsSuccessStatusCode && request.Method == HttpMethod.Get && !IsList(request.RequestUri))
-                return answer;
-            var most = answer.IsSuccessStatusCode ? PageBytesMax : ErrorBytesMax;
-            var body = await ReadAsync(answer.Content, most, cancellationToken);
-            if (body is null && answer.IsSuccessStatusCode)
-                throw new IOException($"the answer has more than {most >> 20} MiB; does a server of objects send it?");
-            Replace(answer, body ?? []);
-            return answer;
+            if (response.IsSuccessStatusCode && request.Method == HttpMethod.Get && !IsList(request.RequestUri))
+                return response;
+            await BufferAsync(response, cancellationToken);
+            return response;
         }
         catch
         {
-            answer.Dispose();
+            response.Dispose();
             throw;
         }
     }
@@ -54,31 +50,22 @@ sealed class BoundedResponseHandler(HttpMessageHandler network, bool followsAmaz
             || location.Host.EndsWith(".amazonaws.com.cn", StringComparison.OrdinalIgnoreCase)
         );
 
-    /// <returns>Null when it has more.</returns>
-    static async Task<byte[]?> ReadAsync(HttpContent content, int bytesMax, CancellationToken cancellationToken)
+    static async Task BufferAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        await using var body = await content.ReadAsStreamAsync(cancellationToken);
-        using var read = new MemoryStream();
-        var piece = new byte[16 << 10];
-        while (await body.ReadAsync(piece, cancellationToken) is > 0 and var count)
+        var bytesMax = response.IsSuccessStatusCode ? PageBytesMax : ErrorBytesMax;
+        try
         {
-            if (read.Length + count > bytesMax)
-                return null;
-            read.Write(piece, 0, count);
+            await response.Content.LoadIntoBufferAsync(bytesMax, cancellationToken);
         }
-        return read.ToArray();
-    }
-
-    /// <summary>The status and the headers say the rest.</summary>
-    static void Replace(HttpResponseMessage answer, byte[] body)
-    {
-        var former = answer.Content;
-        var content = new ByteArrayContent(body);
-        foreach (var (name, values) in former.Headers)
-            if (!name.Equals("Content-Length", StringComparison.OrdinalIgnoreCase))
-                content.Headers.TryAddWithoutValidation(name, values);
-        content.Headers.ContentLength = body.Length;
-        answer.Content = content;
-        former.Dispose();
+        catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded)
+        {
+            if (response.IsSuccessStatusCode)
+                throw new IOException(
+                    $"the answer has more than {bytesMax >> 20} MiB; does a server of objects send it?"
+                );
+            // The status and the headers suffice to report the error.
+            response.Content.Dispose();
+            response.Content = new ByteArrayContent([]) { Headers = { ContentLength = 0 } };
+        }
     }
 }

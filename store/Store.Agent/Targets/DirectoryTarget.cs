@@ -53,9 +53,6 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
             }
         });
 
-    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
-        GetAsync(name, int.MaxValue, cancellationToken);
-
     public Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
         Run<byte[]?>(() =>
         {

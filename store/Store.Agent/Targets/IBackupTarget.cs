@@ -18,20 +18,15 @@ public interface IBackupTarget : IDisposable
     /// <summary>False, and nothing is written, when there is such an object already.</summary>
     Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
-    /// <summary>Null when there is no such object.</summary>
-    Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken);
+    /// <summary>Returns null if there is no such object. The size is limited because anyone with write access to the
+    /// location can put anything there.</summary>
+    /// <exception cref="BackupException">Damaged: the object is larger than <paramref name="bytesMax"/>.</exception>
+    Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken);
 
-    /// <summary>Not more of it than that: whoever can write to the location can put anything there.</summary>
-    /// <exception cref="BackupException">Damaged: it is larger.</exception>
-    async Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
-        await GetAsync(name, cancellationToken) is var content && content?.Length > bytesMax
-            ? throw TooLarge(Location, name, bytesMax)
-            : content;
-
-    /// <summary>A piece of an object that may be too large for memory: what there is from there on, and not more than
-    /// that. Null when there is no such object.</summary>
+    /// <summary>Reads up to <paramref name="bytes"/> from an offset, for objects that may not fit into memory. Returns
+    /// null if there is no such object.</summary>
     async Task<byte[]?> GetAsync(string name, long from, int bytes, CancellationToken cancellationToken) =>
-        await GetAsync(name, cancellationToken) is { } content
+        await GetAsync(name, int.MaxValue, cancellationToken) is { } content
             ? content[(int)Math.Min(from, content.Length)..(int)Math.Min(from + bytes, content.Length)]
             : null;
 

@@ -1,7 +1,9 @@
 namespace Store.Agent;
 
-/// <summary>What the pages of a server's list name. It comes to an end, and holds only what was asked for, whatever the
-/// server says.</summary>
+/// <summary>
+/// Collects the pages of an object listing. It is bounded in size and pages, and rejects names outside the requested
+/// prefix.
+/// </summary>
 /// <param name="location">For people.</param>
 /// <param name="root">What the server's names have before those of objects.</param>
 /// <param name="asked">What the server's names were to begin with.</param>
@@ -35,7 +37,7 @@ sealed class ObjectListing(string location, string root, string asked)
 
     /// <param name="next">Where the server says that the list goes on.</param>
     /// <exception cref="BackupException">It would go on for ever.</exception>
-    public string GoOn(string? next)
+    public string Continue(string? next)
     {
         emptyPages = found.Count == before ? emptyPages + 1 : 0;
         before = found.Count;

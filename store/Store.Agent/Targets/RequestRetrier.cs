@@ -3,8 +3,7 @@ using Store.Tls;
 namespace Store.Agent;
 
 /// <summary>
-/// Requests to a server across a network: every one has an end, is repeated a few times when that may help, its
-/// answer's body included, and then fails: the loop comes back later.
+/// Runs a storage request, including its response body, with a timeout, and retries transient failures a few times.
 /// </summary>
 /// <param name="requestMax">For one request with its body.</param>
 /// <param name="connections">Say what went wrong before there was an answer.</param>
@@ -61,19 +60,6 @@ sealed class RequestRetrier(
     static bool IsCode(string? code) =>
         code is { Length: > 0 and <= CodeLengthMax }
         && code.Replace("KMS.", "", StringComparison.Ordinal).All(char.IsAsciiLetterOrDigit);
-
-    /// <summary>An answer's body. One that was cut off is an answer that did not come, not a damaged object.</summary>
-    public static async Task<byte[]> BodyAsync(Stream body, long bytes, CancellationToken cancellationToken)
-    {
-        // No more than it was said to have, and memory for as much as has arrived: both are the server's word.
-        using var content = new MemoryStream((int)Math.Clamp(bytes, 0, 1 << 20));
-        var piece = new byte[64 << 10];
-        while (content.Length <= bytes && await body.ReadAsync(piece, cancellationToken) is > 0 and var count)
-            content.Write(piece, 0, count);
-        return content.Length == bytes
-            ? content.ToArray()
-            : throw new IOException($"the answer ended after {content.Length} of {bytes} bytes");
-    }
 
     (BackupFailure Failure, string Message)? FailureOf(Exception e) =>
         e switch

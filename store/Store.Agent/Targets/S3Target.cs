@@ -16,36 +16,25 @@ namespace Store.Agent;
 /// all of them know, and which buckets with Object Lock demand. A manifest is put with If-None-Match. A server that
 /// does not know it overwrites, which does no harm: names are never used twice.
 /// </remarks>
-public sealed class S3Target : IBackupTarget
+public sealed class S3Target : ObjectStoreTarget
 {
     readonly LocationOptions.S3 options;
     readonly int pageMax;
-    readonly ServerConnector connections;
     readonly AmazonS3Client client;
-    readonly RequestRetrier requests;
 
-    /// <param name="pageMax">How many objects one answer lists.</param>
+    /// <param name="pageMax">The number of objects in one page of a listing.</param>
     public S3Target(LocationOptions.S3 options, int pageMax = 1000)
+        : base($"s3://{options.Bucket}/{options.Prefix}", options, ConnectorFor(options))
     {
         this.options = options;
         this.pageMax = pageMax;
-        connections = new(
-            options.Endpoint,
-            options.CaFile,
-            "give its authority with --s3-cacert (on Kubernetes the field is s3.caSecretRef)",
-            options.PathStyle || options.Endpoint is null
-                ? null
-                : "most servers want the bucket in the path: add --s3-path-style (on Kubernetes the field is"
-                    + " s3.pathStyle)"
-        );
-        requests = new(Location, options.RequestMax, options.FirstPause, connections, FailureOf);
         var config = new AmazonS3Config
         {
             ForcePathStyle = options.PathStyle,
             Timeout = options.RequestMax,
             // Repeated here, where the body of an answer is part of it.
             MaxErrorRetry = 0,
-            HttpClientFactory = new Clients(connections, options),
+            HttpClientFactory = new Clients(Connector, options),
         };
         if (options.Endpoint is { } endpoint)
         {
@@ -65,140 +54,98 @@ public sealed class S3Target : IBackupTarget
             : new(config);
     }
 
-    public string Location => $"s3://{options.Bucket}/{options.Prefix}";
+    public override void Dispose() => client.Dispose();
 
-    public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
-        requests.RunAsync(
-            async limit =>
-            {
-                await client.PutObjectAsync(Put(name, content), limit);
-                return true;
-            },
-            cancellationToken
+    static ServerConnector ConnectorFor(LocationOptions.S3 options) =>
+        new(
+            options.Endpoint,
+            options.CaFile,
+            "give its authority with --s3-cacert (on Kubernetes the field is s3.caSecretRef)",
+            options.PathStyle || options.Endpoint is null
+                ? null
+                : "most servers want the bucket in the path: add --s3-path-style (on Kubernetes the field is"
+                    + " s3.pathStyle)"
         );
 
-    public Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
-        requests.RunAsync(
-            async limit =>
-            {
-                try
-                {
-                    var put = Put(name, content);
-                    put.IfNoneMatch = "*";
-                    await client.PutObjectAsync(put, limit);
-                    return true;
-                }
-                catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.PreconditionFailed)
-                {
-                    return false;
-                }
-            },
-            cancellationToken
-        );
-
-    public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
-        GetAsync(name, int.MaxValue, cancellationToken);
-
-    public Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
-        requests.RunAsync(
-            async limit =>
-            {
-                try
-                {
-                    using var answer = await client.GetObjectAsync(options.Bucket, options.KeyOf(name), limit);
-                    if (answer.ContentLength > bytesMax)
-                        throw IBackupTarget.TooLarge(Location, name, bytesMax);
-                    return await RequestRetrier.BodyAsync(answer.ResponseStream, answer.ContentLength, limit);
-                }
-                catch (AmazonS3Exception e)
-                    when (e is { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
-                {
-                    return null;
-                }
-            },
-            cancellationToken
-        );
-
-    public Task<byte[]?> GetAsync(string name, long from, int bytes, CancellationToken cancellationToken) =>
-        requests.RunAsync(
-            async limit =>
-            {
-                try
-                {
-                    var request = new GetObjectRequest
-                    {
-                        BucketName = options.Bucket,
-                        Key = options.KeyOf(name),
-                        ByteRange = new(from, from + bytes - 1),
-                    };
-                    using var answer = await client.GetObjectAsync(request, limit);
-                    return await RequestRetrier.BodyAsync(
-                        answer.ResponseStream,
-                        Math.Min(answer.ContentLength, bytes),
-                        limit
-                    );
-                }
-                catch (AmazonS3Exception e)
-                    when (e is { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
-                {
-                    return null;
-                }
-            },
-            cancellationToken
-        );
-
-    public async Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken)
+    private protected override async Task<bool> UploadAsync(
+        string key,
+        ReadOnlyMemory<byte> content,
+        bool ifAbsent,
+        CancellationToken timeout
+    )
     {
-        var listed = new ObjectListing(Location, options.KeyOf(""), options.KeyOf(prefix));
-        var request = new ListObjectsV2Request
+        var request = new PutObjectRequest
         {
             BucketName = options.Bucket,
-            Prefix = options.KeyOf(prefix),
-            MaxKeys = pageMax,
-        };
-        while (true)
-        {
-            var page = await requests.RunAsync(limit => client.ListObjectsV2Async(request, limit), cancellationToken);
-            foreach (var stored in page.S3Objects ?? [])
-                listed.Add(
-                    stored.Key,
-                    stored.Size ?? 0,
-                    new(stored.LastModified?.ToUniversalTime() ?? DateTime.MinValue, TimeSpan.Zero)
-                );
-            if (page.IsTruncated is not true)
-                return listed.All;
-            request.ContinuationToken = listed.GoOn(page.NextContinuationToken);
-        }
-    }
-
-    public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
-        requests.RunAsync(
-            async limit =>
-            {
-                await client.DeleteObjectAsync(options.Bucket, options.KeyOf(name), limit);
-                return true;
-            },
-            cancellationToken
-        );
-
-    public void Dispose() => client.Dispose();
-
-    PutObjectRequest Put(string name, ReadOnlyMemory<byte> content)
-    {
-        var put = new PutObjectRequest
-        {
-            BucketName = options.Bucket,
-            Key = options.KeyOf(name),
+            Key = key,
             InputStream = new MemoryStream(content.ToArray(), writable: false),
             UseChunkEncoding = false,
             MD5Digest = options.Endpoint is null ? null : Digest(content.Span),
+            IfNoneMatch = ifAbsent ? "*" : null,
         };
-        if (options.Encryption is not { } encryption)
-            return put;
-        put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.FindValue(encryption.Method);
-        put.ServerSideEncryptionKeyManagementServiceKeyId = encryption.KeyId;
-        return put;
+        if (options.Encryption is { } encryption)
+        {
+            request.ServerSideEncryptionMethod = ServerSideEncryptionMethod.FindValue(encryption.Method);
+            request.ServerSideEncryptionKeyManagementServiceKeyId = encryption.KeyId;
+        }
+        try
+        {
+            await client.PutObjectAsync(request, timeout);
+            return true;
+        }
+        catch (AmazonS3Exception e) when (ifAbsent && e.StatusCode == HttpStatusCode.PreconditionFailed)
+        {
+            return false;
+        }
     }
+
+    private protected override async Task<byte[]?> DownloadAsync(
+        string key,
+        (long From, int Bytes)? range,
+        BodyReader read,
+        CancellationToken timeout
+    )
+    {
+        var request = new GetObjectRequest { BucketName = options.Bucket, Key = key };
+        if (range is var (from, bytes))
+            request.ByteRange = new(from, from + bytes - 1);
+        try
+        {
+            using var response = await client.GetObjectAsync(request, timeout);
+            return await read(response.ResponseStream, response.ContentLength, timeout);
+        }
+        catch (AmazonS3Exception e) when (e is { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
+        {
+            return null;
+        }
+    }
+
+    private protected override async Task<string?> ListPageAsync(
+        string prefix,
+        string? page,
+        ObjectListing listing,
+        CancellationToken timeout
+    )
+    {
+        var request = new ListObjectsV2Request
+        {
+            BucketName = options.Bucket,
+            Prefix = prefix,
+            MaxKeys = pageMax,
+            ContinuationToken = page,
+        };
+        var response = await client.ListObjectsV2Async(request, timeout);
+        foreach (var stored in response.S3Objects ?? [])
+            listing.Add(
+                stored.Key,
+                stored.Size ?? 0,
+                new(stored.LastModified?.ToUniversalTime() ?? DateTime.MinValue, TimeSpan.Zero)
+            );
+        return response.IsTruncated is true ? response.NextContinuationToken ?? "" : null;
+    }
+
+    private protected override Task RemoveAsync(string key, CancellationToken timeout) =>
+        client.DeleteObjectAsync(options.Bucket, key, timeout);
 
     [SuppressMessage(
         "Security",
@@ -208,13 +155,13 @@ public sealed class S3Target : IBackupTarget
     )]
     static string Digest(ReadOnlySpan<byte> content) => Convert.ToBase64String(MD5.HashData(content));
 
-    (BackupFailure, string)? FailureOf(Exception e) =>
+    private protected override (BackupFailure, string)? FailureOf(Exception e) =>
         e switch
         {
             // S3 names its error in XML. Who does not is something else.
             AmazonServiceException { ErrorCode: nameof(HttpStatusCode.BadRequest) } => (
                 BackupFailure.Unreachable,
-                $"the server answered with status 400{connections.AskFor("https")}"
+                $"the server answered with status 400{Connector.AskFor("https")}"
             ),
             // That one is lost for now. A failure of the place would keep all others from being used, too.
             AmazonServiceException { ErrorCode: "InvalidObjectState" } => (

@@ -5,7 +5,7 @@ using Store.Tls;
 
 namespace Store.Agent;
 
-/// <summary>Connections to a server across a network, and in words why there is none and what to do.</summary>
+/// <summary>Creates HTTP handlers for a remote server, and explains connection failures to the user.</summary>
 /// <param name="endpoint">Null where nobody has named one.</param>
 /// <param name="caFile">With the authorities (PEM) that the server's certificate has to be of; null for the
 /// machine's.</param>
@@ -23,58 +23,37 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
 
     /// <param name="connectMax">Much less than a request may take: an address that nobody answers at is tried
     /// again.</param>
-    public SocketsHttpHandler Handler(TimeSpan connectMax)
-    {
-        var handler = new SocketsHttpHandler
+    public SocketsHttpHandler Handler(TimeSpan connectMax) =>
+        new()
         {
             AllowAutoRedirect = false,
             ConnectTimeout = connectMax,
             PooledConnectionLifetime = TimeSpan.FromMinutes(10),
+            SslOptions = SslOptions(insecureSkipVerify: false),
         };
-        handler.SslOptions.RemoteCertificateValidationCallback = IsTrusted;
-        return handler;
-    }
 
-    /// <exception cref="BackupException">It is not: a plain no would hide the reason.</exception>
-    public bool IsTrusted(object connection, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
-    {
-        if (certificate is not X509Certificate2 shown || chain is null)
-            return false;
-        if (FlawOf(shown, chain, errors) is not { } flaw)
-            return true;
-        throw new BackupException(
-            BackupFailure.Unreachable,
-            $"the certificate of {(connection as SslStream)?.TargetHostName} {flaw}"
+    /// <summary>An invalid certificate fails the handshake with a <see cref="BackupException"/> that says
+    /// why.</summary>
+    public SslClientAuthenticationOptions SslOptions(bool insecureSkipVerify) =>
+        TlsClient.Options(certificate: null, caFile is null ? null : () => CertificateFiles.ReadCas(caFile), server =>
+            server.IsValid || insecureSkipVerify
+                ? true
+                : throw new BackupException(
+                    BackupFailure.Unreachable,
+                    $"the certificate of {server.Host} {Explain(server)}"
+                )
         );
-    }
 
-    /// <summary>Null when there is none.</summary>
-    string? FlawOf(X509Certificate2 shown, X509Chain chain, SslPolicyErrors errors)
-    {
-        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
-            return $"is for {HostsOf(shown)}; {hostAdvice ?? "name the server as its certificate does"}";
-        var issuer = (chain.ChainElements.Count > 0 ? chain.ChainElements[^1].Certificate : shown).Issuer;
-        if (caFile is null)
-            return errors == SslPolicyErrors.None
-                ? null
-                : Words(
-                    ChainValidator.Validate(chain, trusted: null),
-                    $"is signed by {issuer}, which this machine does not know; {caAdvice}"
-                );
-        // Read at every handshake: authorities are replaced while a process runs.
-        var authorities = CertificateFiles.Authorities(caFile);
-        var verdict = CertificateFiles.Judge(shown, chain, authorities, ChainValidator.ServerAuth);
-        return verdict.IsTrusted
-            ? null
-            : Words(
-                verdict,
-                $"is signed by {issuer}, which is not in {caFile}; add it there, or have the server"
-                    + " send its intermediate certificates, too"
-            );
-    }
-
-    static string Words(ChainResult verdict, string untrusted) =>
-        verdict.Error == ChainError.Untrusted ? untrusted : $"cannot be used: {verdict.Reason}";
+    string Explain(ServerCertificate server) =>
+        server switch
+        {
+            { MatchesHost: false } =>
+                $"is for {HostsOf(server.Certificate)}; {hostAdvice ?? "name the server as its certificate does"}",
+            { Chain.Error: not ChainError.Untrusted } => $"cannot be used: {server.Chain.Reason}",
+            _ when caFile is null => $"is signed by {server.Issuer}, which this machine does not know; {caAdvice}",
+            _ => $"is signed by {server.Issuer}, which is not in {caFile}; add it there, or have the server"
+                + " send its intermediate certificates, too",
+        };
 
     static string HostsOf(X509Certificate2 certificate)
     {

@@ -6,9 +6,8 @@ using Amazon.SecurityToken.Model;
 namespace Store.Agent;
 
 /// <summary>
-/// The credentials of a role that the pod's ServiceAccount may take, by the token that is mounted for it: what Amazon
-/// calls IRSA. Amazon's client knows this way by
-/// itself, but looks for it by reflection, which native programs cannot do.
+/// AWS credentials from the pod's ServiceAccount token (IRSA). The SDK's own provider needs reflection, which Native
+/// AOT lacks.
 /// </summary>
 /// <param name="endpoint">Of the service that gives them; Amazon's own when null.</param>
 sealed class WebIdentityCredentials(string role, string tokenFile, string session, Uri? endpoint)

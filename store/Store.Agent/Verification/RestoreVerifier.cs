@@ -5,8 +5,8 @@ using Store.Storage;
 namespace Store.Agent;
 
 /// <summary>
-/// Restores the newest backup for practice: from the target alone, into an engine on disk as a member would have it,
-/// which is then opened, and whose hash must be the one that the member told at that revision.
+/// Restores the newest backup from the target into a temporary storage engine, opens it, and compares its hash with the
+/// one that the member reported for that revision.
 /// </summary>
 public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, ScratchSpace scratch, TimeProvider time)
 {

@@ -1,5 +1,6 @@
 namespace Store.Agent;
 
+/// <summary>The result of a restore verification.</summary>
 /// <param name="Problem">Null when it succeeded.</param>
 /// <param name="WithoutPrivateKey">The backups are encrypted for a public key, and the agent still knew what with.
 /// Whether somebody has the private key, it cannot tell.</param>

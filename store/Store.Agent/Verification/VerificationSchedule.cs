@@ -1,7 +1,9 @@
 namespace Store.Agent;
 
-/// <summary>Decides whether a drill is due: an interval after the last one, by whichever agent, or after the oldest
-/// backup where there has been none.</summary>
+/// <summary>
+/// Decides whether a restore verification is due: one interval after the last one, or after the oldest backup if there
+/// was none.
+/// </summary>
 public static class VerificationSchedule
 {
     /// <param name="last">When the last one was held, as the target tells it; null for never.</param>

@@ -24,7 +24,7 @@ public sealed class CrashTests
         using var backups = new BackedUpMachine(target: before) { ShortBytesMax = shortBytesMax };
         await FillAsync(backups, cancelled);
         var known = RecoveryPlan
-            .Newest((await backups.Catalog.ReadAsync(BackedUpMachine.Cluster, cancelled)).Backups)!
+            .Newest((await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled)).Backups)!
             .Until;
         backups.Machine.Put("last");
 
@@ -66,12 +66,12 @@ public sealed class CrashTests
             await backups.TakeFullAsync(cancelled);
             foreach (
                 var expired in Retention.Expired(
-                    (await backups.Catalog.ReadAsync(BackedUpMachine.Cluster, cancelled)).Backups,
+                    (await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled)).Backups,
                     OnlyTheNewest
                 )
             )
                 await backups.Catalog.RemoveAsync(expired, cancelled);
-            await backups.Catalog.CollectGarbageAsync(BackedUpMachine.Cluster, OrphanTracker.None, cancelled);
+            await backups.Catalog.CollectGarbageAsync(BackedUpMachine.Folder, OrphanTracker.None, cancelled);
             return true;
         }
         catch (MemoryTarget.ProcessDied)
@@ -83,7 +83,7 @@ public sealed class CrashTests
     static async Task CheckAsync(BackedUpMachine backups, MemoryTarget left, long known, CancellationToken cancelled)
     {
         backups.Connect(left);
-        var listed = (await backups.Catalog.ReadAsync(BackedUpMachine.Cluster, cancelled)).Backups;
+        var listed = (await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled)).Backups;
         Assert.True(RecoveryPlan.Newest(listed)!.Until >= known);
         foreach (var manifest in listed)
         {
@@ -93,7 +93,7 @@ public sealed class CrashTests
         var latest = await backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled);
         Assert.Equal(backups.Machine.Dump(latest.View.Revision.Value), latest.Dump());
 
-        await backups.Catalog.CollectGarbageAsync(BackedUpMachine.Cluster, OrphanTracker.None, cancelled);
+        await backups.Catalog.CollectGarbageAsync(BackedUpMachine.Folder, OrphanTracker.None, cancelled);
         Assert.Equal(listed.Sum(manifest => 1 + manifest.Parts.Length), left.Objects.Count);
         await backups.TakeNextAsync(cancelled);
         Assert.Equal(

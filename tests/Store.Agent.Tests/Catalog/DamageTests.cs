@@ -62,16 +62,16 @@ public sealed class DamageTests
         using var backups = await TwoChainsAsync(target, cancelled);
         Task<int> InspectAsync() =>
             backups.Catalog.CollectGarbageAsync(
-                BackedUpMachine.Cluster,
+                BackedUpMachine.Folder,
                 new(TimeSpan.MaxValue, TimeProvider.System),
                 cancelled
             );
-        async Task<CatalogContent> ReadAsync() => await backups.Catalog.ReadAsync(BackedUpMachine.Cluster, cancelled);
+        async Task<CatalogContent> ReadAsync() => await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled);
         await InspectAsync();
         Assert.Equal((3, 0), ((await ReadAsync()).Backups.Count, (await ReadAsync()).Unusable.Count));
 
         var newest = RecoveryPlan.Newest((await ReadAsync()).Backups)!.Chain[^1];
-        var part = BackupName.OfPart(BackedUpMachine.Cluster, newest.Id, 0);
+        var part = BackupName.OfPart(BackedUpMachine.Folder, newest.Id, 0);
         target.Objects.TryRemove(part, out var content);
         await InspectAsync();
         Assert.Contains(
@@ -218,7 +218,7 @@ public sealed class DamageTests
         target.Objects[$"00000000000000bb/backups/{2:d19}-{0:d19}-full-20991127T203400Z-00000001.json"] =
             "damaged"u8.ToArray();
         Assert.Contains(
-            $"give --backup-cluster {BackedUpMachine.Cluster}",
+            $"give --backup-cluster {BackedUpMachine.ClusterId}",
             await FailAsync(backups),
             StringComparison.Ordinal
         );
@@ -235,12 +235,16 @@ public sealed class DamageTests
         var changed = Encoding
             .UTF8.GetString(content)
             .Replace(BackupKey.Of(KeyFiles.Symmetric.OfOwner)!.Id, "0123456789abcdef", StringComparison.Ordinal);
-        target.Objects[name.Replace(BackedUpMachine.Cluster, "00000000000000bb", StringComparison.Ordinal)] =
+        target.Objects[name.Replace(BackedUpMachine.ClusterId, "00000000000000bb", StringComparison.Ordinal)] =
             Encoding.UTF8.GetBytes(changed);
         var refused = await Assert.ThrowsAsync<BackupException>(() =>
             backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled)
         );
-        Assert.Contains($"give --backup-cluster {BackedUpMachine.Cluster}", refused.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"give --backup-cluster {BackedUpMachine.ClusterId}",
+            refused.Message,
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>Full, full, three deltas: whatever of them is damaged, what is offered is the newest that a restore by

@@ -15,7 +15,7 @@ public sealed class DecisionTests
         bool leads = false,
         bool hasLeader = true,
         bool learns = false
-    ) => new(BackedUpMachine.Cluster, id, revision, applied ?? (ulong)revision, hasLeader, leads, learns);
+    ) => new(BackedUpMachine.ClusterId, id, revision, applied ?? (ulong)revision, hasLeader, leads, learns);
 
     static NextBackup Decide(MemberStatus member, double secondsLater, params Manifest[] backups) =>
         NextBackup.Decide(backups, member, Schedule, Time(0).AddSeconds(secondsLater), isFullUnderWay: false);

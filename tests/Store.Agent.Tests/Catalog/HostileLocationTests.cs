@@ -43,7 +43,6 @@ public sealed partial class HostileLocationTests : IDisposable
         var id = (string)manifest["id"]!;
         var forged = id[..^1] + (id[^1] == '0' ? '1' : '0');
         manifest["id"] = forged;
-        manifest["format"] = Manifest.PackedFormat;
         foreach (
             var (field, value) in JsonNode
                 .Parse(
@@ -99,7 +98,7 @@ public sealed partial class HostileLocationTests : IDisposable
     public async Task Somebody_puts_a_manifest_of_many_megabytes_there_and_it_is_not_read()
     {
         var target = new MemoryTarget();
-        var name = $"{BackedUpMachine.Cluster}/backups/0-0-full-20261127T203400Z-1f2e3d4c.json";
+        var name = $"{BackedUpMachine.Folder}/backups/0-0-full-20261127T203400Z-1f2e3d4c.json";
         target.Objects[name] = new byte[ManifestValidator.BytesMax + 1];
         var operations = target.Operations;
         var read = await new BackupCatalog(target, null).ReadAsync("", Stop);
@@ -112,16 +111,16 @@ public sealed partial class HostileLocationTests : IDisposable
     {
         const int Many = 2_000;
         var target = new MemoryTarget();
-        var manifests = BackupName.ManifestsOf(BackedUpMachine.Cluster);
+        var manifests = BackupName.ManifestsOf(BackedUpMachine.Folder);
         for (var i = 0; i < Many; i++)
         {
             target.Objects[$"{manifests}{new string('x', 800)}{i}.json"] = "{}"u8.ToArray();
             target.Objects[$"{manifests}{i:d19}-{0:d19}-full-20261127T203400Z-1f2e3d4c.json"] = "{}"u8.ToArray();
         }
         var catalog = new BackupCatalog(target, null);
-        var read = await catalog.ReadAsync(BackedUpMachine.Cluster, Stop);
+        var read = await catalog.ReadAsync(BackedUpMachine.Folder, Stop);
         Assert.Equal(1 + Many, target.Operations);
-        read = await catalog.ReadAsync(BackedUpMachine.Cluster, Stop);
+        read = await catalog.ReadAsync(BackedUpMachine.Folder, Stop);
         Assert.Equal(1 + Many + 1, target.Operations);
         Assert.Equal(2 * Many, read.Unusable.Count);
         Assert.Equal($"and {2 * Many - CatalogContent.ReportedMax} more", read.UnusableSummary[^1]);
@@ -133,7 +132,7 @@ public sealed partial class HostileLocationTests : IDisposable
     public async Task The_newest_manifests_are_read_first()
     {
         var target = new MemoryTarget();
-        var manifests = BackupName.ManifestsOf(BackedUpMachine.Cluster);
+        var manifests = BackupName.ManifestsOf(BackedUpMachine.Folder);
         for (var day = 1; day <= 3; day++)
             target.Objects[$"{manifests}{9 - day:d19}-{0:d19}-full-2026110{day}T203400Z-1f2e3d4c.json"] =
                 "{}"u8.ToArray();
@@ -154,7 +153,7 @@ public sealed partial class HostileLocationTests : IDisposable
         var outside = Path.Combine(folder.FullName, "outside");
         await File.WriteAllTextAsync(outside, "of somebody else", Stop);
         using var target = new DirectoryTarget(root);
-        await Assert.ThrowsAsync<BackupException>(() => target.GetAsync(name, Stop));
+        await Assert.ThrowsAsync<BackupException>(() => target.GetAsync(name, int.MaxValue, Stop));
         await Assert.ThrowsAsync<BackupException>(() => target.DeleteAsync(name, Stop));
         await Assert.ThrowsAsync<BackupException>(() => target.PutAsync(name, new byte[1], Stop));
         Assert.Equal("of somebody else", await File.ReadAllTextAsync(outside, Stop));
@@ -171,7 +170,7 @@ public sealed partial class HostileLocationTests : IDisposable
         using var target = new DirectoryTarget(root.FullName);
         Assert.Empty(await target.ListAsync("", Stop));
         await Assert.ThrowsAsync<BackupException>(() => target.DeleteAsync("a/state", Stop));
-        await Assert.ThrowsAsync<BackupException>(() => target.GetAsync("b", Stop));
+        await Assert.ThrowsAsync<BackupException>(() => target.GetAsync("b", int.MaxValue, Stop));
         Assert.True(File.Exists(Path.Combine(elsewhere, "state")));
     }
 
@@ -180,7 +179,7 @@ public sealed partial class HostileLocationTests : IDisposable
     public async Task Somebody_puts_pipes_in_the_place_of_files_and_nobody_waits_for_them()
     {
         var (root, within) = (folder.CreateSubdirectory("backups").FullName, TimeSpan.FromSeconds(30));
-        var manifest = $"{BackedUpMachine.Cluster}/backups/{2:d19}-{0:d19}-full-20261127T203400Z-1f2e3d4c.json";
+        var manifest = $"{BackedUpMachine.Folder}/backups/{2:d19}-{0:d19}-full-20261127T203400Z-1f2e3d4c.json";
         Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(root, manifest))!);
         string[] pipes = [Path.Combine(root, manifest), Path.Combine(root, "drill.json.tmp")];
         (await Shell.RunAsync("mkfifo", pipes, null, within, cancellationToken: Stop)).Succeeded();

@@ -20,11 +20,12 @@ static class ManifestOf
     static Manifest Of(BackupKind kind, long from, long to, double at, long compacted) =>
         new()
         {
-            Format = Manifest.PlainFormat,
+            Format = Manifest.CurrentFormat,
             Id = BackupName.NewId(Time(at), (uint)to),
             History = "history",
             Kind = kind,
-            ClusterId = BackedUpMachine.Cluster,
+            ClusterId = BackedUpMachine.ClusterId,
+            Incarnation = BackedUpMachine.Incarnation,
             MemberId = "1",
             From = from,
             To = to,

@@ -28,7 +28,7 @@ public sealed class BackupHistoryReaderTests
         var (contents, changes) = await PlayAsync(backups, random, cancelled);
         var (first, last) = (contents.Keys.Min(), contents.Keys.Max());
         Assert.True(backups.Machine.View.Compacted.Value > first + 20);
-        var all = await backups.Catalog.ReadAsync(BackedUpMachine.Cluster, cancelled);
+        var all = await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled);
         var reader = new BackupHistoryReader(all, new(backups.Target, null), backups.Scratch);
         for (var i = 0; i < 15; i++)
         {
@@ -59,7 +59,7 @@ public sealed class BackupHistoryReaderTests
         backups.Machine.Compact(5);
         backups.Machine.Put("b5");
         await backups.TakeNextAsync(cancelled);
-        var all = await backups.Catalog.ReadAsync(BackedUpMachine.Cluster, cancelled);
+        var all = await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled);
         var reader = new BackupHistoryReader(all, new(backups.Target, null), backups.Scratch);
         Assert.StartsWith(
             "no backup holds revision 2; the newest that can be restored is revision 6 of ",
@@ -85,7 +85,7 @@ public sealed class BackupHistoryReaderTests
         await backups.TakeNextAsync(cancelled);
         target.Objects[target.Objects.Keys.Where(BackupName.IsManifest).Order(StringComparer.Ordinal).Last()] =
             "damaged"u8.ToArray();
-        var all = await new BackupCatalog(target, null).ReadAsync(BackedUpMachine.Cluster, cancelled);
+        var all = await new BackupCatalog(target, null).ReadAsync(BackedUpMachine.Folder, cancelled);
         var reader = new BackupHistoryReader(all, new(target, null), backups.Scratch);
         var wanted = new ContentRequest
         {

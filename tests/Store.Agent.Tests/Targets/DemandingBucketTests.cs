@@ -51,7 +51,7 @@ public sealed class DemandingBucketTests
             return context.Response.WriteAsync($"<Error><Code>{code}</Code><Message>no</Message></Error>", Cancelled);
         });
         using var target = Location(server).Open();
-        var failure = await Assert.ThrowsAsync<BackupException>(() => target.GetAsync("a", Cancelled));
+        var failure = await Assert.ThrowsAsync<BackupException>(() => target.GetAsync("a", int.MaxValue, Cancelled));
         Assert.Equal(expected, failure.Failure);
         Assert.Contains(words, failure.Message, StringComparison.Ordinal);
     }

@@ -38,13 +38,13 @@ public abstract class ObjectServerContract : TargetContract
         using var elsewhere = server.Elsewhere.Open();
         Assert.Equal(
             BackupFailure.Misconfigured,
-            (await Assert.ThrowsAsync<BackupException>(() => elsewhere.GetAsync("a", Cancelled))).Failure
+            (await Assert.ThrowsAsync<BackupException>(() => elsewhere.GetAsync("a", int.MaxValue, Cancelled))).Failure
         );
         Assert.Equal(BackupFailure.Misconfigured, (await FailAsync(elsewhere)).Failure);
         using var nobody = server.Location(new("http://127.0.0.1:1")).Open();
         Assert.Equal(
             BackupFailure.Unreachable,
-            (await Assert.ThrowsAsync<BackupException>(() => nobody.GetAsync("a", Cancelled))).Failure
+            (await Assert.ThrowsAsync<BackupException>(() => nobody.GetAsync("a", int.MaxValue, Cancelled))).Failure
         );
     }
 
@@ -80,7 +80,7 @@ public abstract class ObjectServerContract : TargetContract
                 ).Failure
             );
             Assert.Equal(["a"], (await target.ListAsync("", Cancelled)).Select(stored => stored.Name));
-            Assert.Single((await target.GetAsync("a", Cancelled))!);
+            Assert.Single((await target.GetAsync("a", int.MaxValue, Cancelled))!);
         }
         // Not the server, but something in front of it, which may come to its senses.
         proxy.Refusal = new(502, "<html><body>Bad Gateway");
@@ -162,7 +162,7 @@ public sealed class AzureTargetTests(Azurite azurite) : ObjectServerContract
             BackupFailure.Denied,
             (await Assert.ThrowsAsync<BackupException>(() => target.PutAsync("a", new byte[2], Cancelled))).Failure
         );
-        Assert.Single((await target.GetAsync("a", Cancelled))!);
+        Assert.Single((await target.GetAsync("a", int.MaxValue, Cancelled))!);
     }
 
     [Fact]

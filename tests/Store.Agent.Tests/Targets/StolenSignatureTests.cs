@@ -24,7 +24,7 @@ public sealed class StolenSignatureTests : IDisposable
             CredentialsFolder = folder.FullName,
         }.Open();
         var failure = await Assert.ThrowsAsync<BackupException>(() =>
-            target.GetAsync("a", TestContext.Current.CancellationToken)
+            target.GetAsync("a", int.MaxValue, TestContext.Current.CancellationToken)
         );
         Assert.Equal(BackupFailure.Misconfigured, failure.Failure);
         Assert.Contains("127.0.0.1 is not Azure's", failure.Message, StringComparison.Ordinal);

@@ -16,15 +16,15 @@ public abstract class TargetContract
         UsingAsync(async target =>
         {
             var cancelled = TestContext.Current.CancellationToken;
-            Assert.Null(await target.GetAsync("a/b/c", cancelled));
+            Assert.Null(await target.GetAsync("a/b/c", int.MaxValue, cancelled));
             Assert.Empty(await target.ListAsync("", cancelled));
             await target.PutAsync("a/b/c", Bytes("1"), cancelled);
             await target.PutAsync("a/b/c", Bytes("22"), cancelled);
             await target.PutAsync("a/bc", Array.Empty<byte>(), cancelled);
             await target.PutAsync("b", new byte[3_000_000], cancelled);
-            Assert.Equal("22", Encoding.UTF8.GetString((await target.GetAsync("a/b/c", cancelled))!));
-            Assert.Empty((await target.GetAsync("a/bc", cancelled))!);
-            Assert.Equal(3_000_000, (await target.GetAsync("b", cancelled))!.Length);
+            Assert.Equal("22", Encoding.UTF8.GetString((await target.GetAsync("a/b/c", int.MaxValue, cancelled))!));
+            Assert.Empty((await target.GetAsync("a/bc", int.MaxValue, cancelled))!);
+            Assert.Equal(3_000_000, (await target.GetAsync("b", int.MaxValue, cancelled))!.Length);
             Assert.Equal(
                 ["a/b/c 2", "a/bc 0"],
                 (await target.ListAsync("a/b", cancelled))
@@ -41,7 +41,7 @@ public abstract class TargetContract
             );
             await target.DeleteAsync("a/b/c", cancelled);
             await target.DeleteAsync("a/b/c", cancelled);
-            Assert.Null(await target.GetAsync("a/b/c", cancelled));
+            Assert.Null(await target.GetAsync("a/b/c", int.MaxValue, cancelled));
         });
 
     [Fact]
@@ -68,7 +68,7 @@ public abstract class TargetContract
             Assert.Single(won, true);
             Assert.Equal(
                 $"{Array.IndexOf(won, true)}",
-                Encoding.UTF8.GetString((await target.GetAsync("a/new", cancelled))!)
+                Encoding.UTF8.GetString((await target.GetAsync("a/new", int.MaxValue, cancelled))!)
             );
             Assert.Equal(["a/new"], (await target.ListAsync("", cancelled)).Select(stored => stored.Name));
         });
@@ -125,7 +125,7 @@ public sealed class DirectoryTargetTests : TargetContract
                 Assert.Equal(
                     $"{Array.IndexOf(won, true)}",
                     Encoding.UTF8.GetString(
-                        (await target.GetAsync($"a/new-{round}", TestContext.Current.CancellationToken))!
+                        (await target.GetAsync($"a/new-{round}", int.MaxValue, TestContext.Current.CancellationToken))!
                     )
                 );
             }

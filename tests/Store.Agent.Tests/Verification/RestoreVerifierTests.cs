@@ -18,11 +18,11 @@ public sealed class RestoreVerifierTests
             backups.Scratch,
             TimeProvider.System
         );
-        Assert.Null((await drill.RunAsync(BackedUpMachine.Cluster, null, cancelled)).Problem);
+        Assert.Null((await drill.RunAsync(BackedUpMachine.Folder, null, cancelled)).Problem);
 
         await File.WriteAllTextAsync(backups.Scratch.PathOf($"drill-{full.Id}"), "", cancelled);
         var refused = await Assert.ThrowsAsync<BackupException>(() =>
-            drill.RunAsync(BackedUpMachine.Cluster, null, cancelled)
+            drill.RunAsync(BackedUpMachine.Folder, null, cancelled)
         );
         Assert.Equal(BackupFailure.Full, refused.Failure);
     }
@@ -41,18 +41,18 @@ public sealed class RestoreVerifierTests
             backups.Scratch,
             TimeProvider.System
         );
-        Assert.Null((await drill.RunAsync(BackedUpMachine.Cluster, null, cancelled)).Problem);
+        Assert.Null((await drill.RunAsync(BackedUpMachine.Folder, null, cancelled)).Problem);
 
-        foreach (var stored in await backups.Target.ListAsync(BackedUpMachine.Cluster + "/backups/", cancelled))
+        foreach (var stored in await backups.Target.ListAsync(BackedUpMachine.Folder + "/backups/", cancelled))
         {
             await backups.Target.PutAsync(stored.Name, new byte[stored.Bytes], cancelled);
             File.SetLastWriteTimeUtc(Path.Combine(backups.Target.Location, stored.Name), DateTime.UnixEpoch);
         }
         Assert.Contains(
             "there is no full backup that can be restored",
-            (await drill.RunAsync(BackedUpMachine.Cluster, null, cancelled)).Problem,
+            (await drill.RunAsync(BackedUpMachine.Folder, null, cancelled)).Problem,
             StringComparison.Ordinal
         );
-        Assert.Empty((await backups.Catalog.ReadAsync(BackedUpMachine.Cluster, cancelled)).Backups);
+        Assert.Empty((await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled)).Backups);
     }
 }

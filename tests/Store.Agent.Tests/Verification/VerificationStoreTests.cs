@@ -5,7 +5,7 @@ namespace Store.Agent.Tests;
 
 public sealed class VerificationStoreTests
 {
-    const string Cluster = BackedUpMachine.Cluster;
+    const string Cluster = BackedUpMachine.Folder;
     static readonly DateTimeOffset Now = new(2026, 11, 27, 20, 0, 0, TimeSpan.Zero);
     static readonly TimeSpan Week = TimeSpan.FromDays(7);
     static readonly BackupKey Key = BackupKey.Of(Encoding.ASCII.GetBytes(new string('7', 64)))!;

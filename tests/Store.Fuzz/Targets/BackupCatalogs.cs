@@ -18,7 +18,6 @@ sealed class BackupCatalogs : Parser
         var (full, first, second) = (Sample(0, 10), Sample(10, 20), Sample(20, 30));
         var packed = first with
         {
-            Format = Manifest.WrappedFormat,
             DataKeys = [new(full.ClusterId, full.ClusterId, [1])],
             Packed = [new(first.Id, first.To, 0, 1, full.ClusterId)],
         };
@@ -71,18 +70,20 @@ sealed class BackupCatalogs : Parser
         }
     }
 
-    static byte[] Stored(string name, Manifest manifest) =>
-        Utf8(
-            $"{name}\n{string.Concat(SignedJson.Read(ManifestSerializer.Write(manifest, key: null)).Json.Split(' ', '\n'))}"
-        );
+    static byte[] Stored(string name, Manifest manifest)
+    {
+        var json = SignedJson.Read(ManifestSerializer.Write(manifest, key: null)).Json;
+        return Utf8($"{name}\n{string.Concat(json.Split(' ', '\n'))}");
+    }
 
     static Manifest Sample(long from, long to) =>
         new()
         {
-            Format = Manifest.PlainFormat,
+            Format = Manifest.CurrentFormat,
             Id = BackupName.NewId(Start.AddMinutes(to), 1),
             Kind = from == 0 ? BackupKind.Full : BackupKind.Delta,
             ClusterId = BackupName.Number(1),
+            Incarnation = BackupName.Number(3),
             MemberId = BackupName.Number(2),
             History = "history",
             From = from,
@@ -111,7 +112,7 @@ sealed class BackupCatalogs : Parser
             return Task.FromResult(listed.All);
         }
 
-        public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
+        public Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
             Task.FromResult(Objects.GetValueOrDefault(name));
 
         public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>

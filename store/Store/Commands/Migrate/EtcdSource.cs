@@ -45,7 +45,7 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
         {
             try
             {
-                return (await members[current].StatusAsync(cancellationToken)).Revision;
+                return (await members[current].ReachAsync(cancellationToken)).Revision;
             }
             catch (Exception e) when (e is BackupException or IOException)
             {

@@ -117,7 +117,7 @@ static class SnapshotCommand
     /// <summary>More may be backed up until they are restored, and all have to begin with the same.</summary>
     static string ForOthers(RecoveryPlan plan) =>
         $"\nrestore the other members with --to-revision {plan.Until} --backup-cluster"
-        + $" {plan.Chain[0].Incarnation ?? plan.Chain[0].ClusterId}";
+        + $" {plan.Chain[0].Incarnation}";
 
     static RestoreOptions OptionsOf(ParseResult parsed)
     {
