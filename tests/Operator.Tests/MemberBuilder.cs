@@ -16,7 +16,7 @@ sealed class MemberBuilder(int number)
     public bool Answers { get; set; } = true;
     public bool PodReady { get; set; } = true;
     public bool PodDeleting { get; set; }
-    public BootstrapKind BootstrapMode { get; set; } = BootstrapKind.Sealed;
+    public BootstrapKind BootstrapMode { get; set; } = BootstrapKind.Existing;
     public string? PodImage { get; set; }
     public string? SetImage { get; set; }
     public string SetOwner { get; set; } = "uid-1";
@@ -221,6 +221,6 @@ sealed class MemberBuilder(int number)
             BootstrapKind.Form => Core.BootstrapMode.Form(Name(cluster), World.Namespace),
             BootstrapKind.Join when membership is not null => Core.BootstrapMode.Join(membership, World.Namespace),
             BootstrapKind.Join => new BootstrapMode(BootstrapKind.Join, "unread"),
-            _ => Core.BootstrapMode.Sealed(Name(cluster), World.Namespace),
+            _ => Core.BootstrapMode.Existing(Name(cluster), World.Namespace),
         };
 }

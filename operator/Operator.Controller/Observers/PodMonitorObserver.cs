@@ -28,7 +28,8 @@ sealed class PodMonitorObserver(KubeApi api)
                 "PodMonitor is not known to this Kubernetes: install the Prometheus operator, or set"
                     + " spec.monitoring.mode to None",
             { Status: HttpStatusCode.Forbidden } denied =>
-                $"the operator may not make PodMonitors; set the chart's value rbac.podMonitors to true: {denied.Detail}",
+                $"the operator may not make PodMonitors; set the chart's value rbac.podMonitors to"
+                    + $" true: {denied.Detail}",
             var other => $"the PodMonitor cannot be read: {other}",
         };
         return view.With(new MonitoringObservation { PodMonitor = own, ReadError = error });

@@ -13,8 +13,8 @@ public enum LoginUser
     Operator,
 }
 
-/// <summary>How a cluster stands with authentication. Looked at only where the spec wants it, or where it was this
-/// operator that turned it on.</summary>
+/// <summary>The cluster's authentication state. It is observed only if spec.auth is set or the operator enabled
+/// authentication.</summary>
 public sealed record AuthObservation
 {
     /// <summary>As most members say; null while they do not.</summary>
@@ -83,7 +83,7 @@ public sealed record AuthObservation
     }
 }
 
-/// <summary>How backup agents stand with <see cref="SystemUser.Agents"/>.</summary>
+/// <summary>The state of the backup agents' user, <see cref="SystemUser.Agents"/>.</summary>
 public sealed record AgentAccess
 {
     /// <summary>Of the Secret; null when it does not exist.</summary>

@@ -10,37 +10,30 @@ static class AuthReadyCondition
         if (view.Auth is not { } auth)
             return null;
         if (diagnosis.InvalidSpec is { } invalid)
-            return new ConditionValue("Unknown", Reason.InvalidSpec, invalid);
+            return ConditionValue.Unknown(Reason.InvalidSpec, invalid);
         if (auth.IsLockedOut)
-            return new ConditionValue("False", Reason.LockedOut, AuthRules.Locked(view, auth));
+            return ConditionValue.False(Reason.LockedOut, AuthRules.Locked(view, auth));
         if (AuthRules.Unusable(view, auth) is { } unusable)
-            return new ConditionValue("False", unusable.Reason, unusable.Message);
+            return ConditionValue.False(unusable.Reason, unusable.Message);
         if (view.Formed && Disagreement(auth) is { } disagreement)
-            return new ConditionValue("False", Reason.MembersDisagree, disagreement);
+            return ConditionValue.False(Reason.MembersDisagree, disagreement);
         if (auth.Enabled is not { } enabled || auth is { Enabled: true, LoggedInAs: LoginUser.None })
-            return new ConditionValue(
-                "Unknown",
+            return ConditionValue.Unknown(
                 Reason.NotObserved,
                 view.Formed ? "no quorum could be asked" : "the cluster has not formed yet"
             );
         if (!view.Spec.WantsAuth)
-            return new ConditionValue(
-                "False",
-                Reason.DisablingAuth,
-                "authentication is disabled after a rolling update"
-            );
+            return ConditionValue.False(Reason.DisablingAuth, "authentication is disabled after a rolling update");
         if (!enabled || auth.ClientUserLacksRole)
-            return new ConditionValue("False", Reason.EnablingAuth, "authentication is being turned on");
+            return ConditionValue.False(Reason.EnablingAuth, "authentication is being turned on");
         if (AuthRules.RoleUnknown(auth.Agents) is { } unknown)
-            return new ConditionValue("False", unknown.Reason, unknown.Message);
+            return ConditionValue.False(unknown.Reason, unknown.Message);
         return view.Status.Auth?.RootSecretVersion == auth.Root!.Version && auth.LoggedInAs == LoginUser.Operator
-            ? new ConditionValue(
-                "True",
+            ? ConditionValue.True(
                 Reason.AuthEnabled,
                 $"root was given the password in Secret {view.Spec.Auth!.RootSecret!.Name}"
             )
-            : new ConditionValue(
-                "False",
+            : ConditionValue.False(
                 Reason.PasswordChanging,
                 $"root has yet to get the password in Secret {view.Spec.Auth!.RootSecret!.Name}"
             );

@@ -16,36 +16,23 @@ public sealed record RootSecret(string? Version, Reason Reason = default, string
         V1Secret? secret
     )
     {
+        (RootSecret, string?) Unusable(Reason reason, string message) => (new(null, reason, message), null);
         if (secret is null)
-            return (
-                new(
-                    null,
-                    Reason.RootSecretMissing,
-                    $"Secret {wanted.Name} does not exist; make it with root's password under the key"
-                        + $" {wanted.Key}: kubectl create secret generic {wanted.Name} -n {@namespace}"
-                        + $" --from-literal={wanted.Key}=..."
-                ),
-                null
+            return Unusable(
+                Reason.RootSecretMissing,
+                $"Secret {wanted.Name} does not exist; make it with root's password under the key {wanted.Key}:"
+                    + $" kubectl create secret generic {wanted.Name} -n {@namespace} --from-literal={wanted.Key}=..."
             );
         if (secret.Data is null || !secret.Data.TryGetValue(wanted.Key, out var bytes))
-            return (
-                new(
-                    null,
-                    Reason.RootSecretKeyMissing,
-                    $"Secret {wanted.Name} has no key {wanted.Key}; add it, or name another in"
-                        + " spec.auth.rootSecretRef.key"
-                ),
-                null
+            return Unusable(
+                Reason.RootSecretKeyMissing,
+                $"Secret {wanted.Name} has no key {wanted.Key}; add it, or name another in spec.auth.rootSecretRef.key"
             );
         if (Decode(bytes) is not { Length: > 0 } password)
-            return (
-                new(
-                    null,
-                    Reason.RootPasswordUnusable,
-                    $"the key {wanted.Key} of Secret {wanted.Name} is empty, or holds a line break or another"
-                        + " character that cannot be typed; make the Secret with --from-literal"
-                ),
-                null
+            return Unusable(
+                Reason.RootPasswordUnusable,
+                $"the key {wanted.Key} of Secret {wanted.Name} is empty, or holds a line break or another"
+                    + " character that cannot be typed; make the Secret with --from-literal"
             );
         return (new($"{wanted.Name}/{wanted.Key}@{secret.Metadata.ResourceVersion}"), password);
     }

@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>A user that the operator makes where authentication is on, with a Secret that holds its password.</summary>
+/// <summary>A user that the operator creates when authentication is enabled, with a Secret for its password.</summary>
 public sealed record SystemUser
 {
     public const string Key = "password";

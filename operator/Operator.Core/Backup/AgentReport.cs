@@ -34,8 +34,7 @@ public sealed record AgentReport
     /// <summary>Every moment since can be restored.</summary>
     public DateTimeOffset? RecoverableFrom { get; init; }
 
-    /// <summary>What can be restored of before, oldest first; of more than <see cref="RecoveryWindow.Most"/> the newest.
-    /// Null from agents of earlier versions, whose <see cref="RecoverableFrom"/> is the oldest full backup.</summary>
+    /// <summary>Earlier recovery windows, oldest first; at most the newest <see cref="RecoveryWindow.Most"/>.</summary>
     public IReadOnlyList<RecoveryWindow>? Older { get; init; }
 
     /// <summary>Times that may not identify one revision, because a clock was wrong.</summary>
@@ -152,7 +151,7 @@ static class AgentReports
         agents.ByNumber().Select(pair => pair.Value.LastFailure).OfType<AgentFailure>().MaxBy(failure => failure.At);
 }
 
-/// <summary>Every moment from one to another; a single one where both are the same.</summary>
+/// <summary>A period in which every point in time can be restored. Both ends are equal for a single backup.</summary>
 public sealed record RecoveryWindow(DateTimeOffset From, DateTimeOffset Until)
 {
     public const int Most = 100;

@@ -24,8 +24,7 @@ public static class BackupView
     {
         public BackupObservation Backup => view.Observed<BackupObservation>() ?? new();
 
-        /// <summary>The newest verified recoverable moment, as an agent tells it now, else as status had it. Null without
-        /// backups.</summary>
+        /// <summary>The latest verified recovery point, from the agents or else from status.</summary>
         public DateTime? RecoverableUntil =>
             view.Spec.Backup is null
                 ? null

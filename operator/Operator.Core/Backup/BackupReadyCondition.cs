@@ -10,17 +10,13 @@ static class BackupReadyCondition
         if (view.Spec.Backup is not { } backup)
             return null;
         if (diagnosis.InvalidSpec is { } invalid)
-            return new ConditionValue("Unknown", Reason.InvalidSpec, invalid);
+            return ConditionValue.Unknown(Reason.InvalidSpec, invalid);
         if (view.Spec.Suspend)
-            return new ConditionValue("Unknown", Reason.Suspended, "nothing is written, and no backup is taken");
+            return ConditionValue.Unknown(Reason.Suspended, "nothing is written, and no backup is taken");
         if (!view.Formed)
             return view.Backup.SecretErrors is [var first, ..] flaws
-                ? new ConditionValue(
-                    "False",
-                    first.Reason,
-                    SpecValidation.Together(flaws.Select(flaw => flaw.Message))!
-                )
-                : new ConditionValue("Unknown", Reason.Bootstrapping, "the cluster has not formed yet");
+                ? ConditionValue.False(first.Reason, SpecValidation.Together(flaws.Select(flaw => flaw.Message))!)
+                : ConditionValue.Unknown(Reason.Bootstrapping, "the cluster has not formed yet");
         var (rpo, heard) = (TimeSpan.FromSeconds(backup.RecoveryPointSeconds), view.Backup.Agents.Count > 0);
         // What was backed up stays so when nobody answers; only that it goes on is not known.
         var until = heard
@@ -29,19 +25,17 @@ static class BackupReadyCondition
         if (until is not null && LostKey(view, backup) is { } lost)
             return lost;
         if (Unfit(view, until) is { } unfit)
-            return new ConditionValue(
-                "False",
+            return ConditionValue.False(
                 unfit.Reason,
                 $"nothing is backed up any more: {AgentContainer.Words(backup, unfit)}"
             );
         if (until is null)
             return heard
                 ? Nothing(view)
-                : new ConditionValue("Unknown", Reason.BackupAgentUnreachable, "no backup agent answers");
+                : ConditionValue.Unknown(Reason.BackupAgentUnreachable, "no backup agent answers");
         // Nobody can say how long ago that was.
         if (view.IsAhead(until))
-            return new ConditionValue(
-                "False",
+            return ConditionValue.False(
                 Reason.ClockAhead,
                 $"the backups are said to reach until {until:u}, which is still to come: set the clocks of the"
                     + " members' nodes right, or of the operator's"
@@ -49,25 +43,22 @@ static class BackupReadyCondition
         if (view.ObservedAt - until > rpo)
             return Behind(view, backup, until.Value, heard);
         if (FailedDrill(view) is { } drill)
-            return new ConditionValue(
-                "False",
+            return ConditionValue.False(
                 Reason.VerificationFailed,
                 $"the newest backup was restored for practice at {drill.Time:u} and failed: {drill.Message}"
             );
         return heard
-            ? new ConditionValue(
-                "True",
+            ? ConditionValue.True(
                 Reason.Recoverable,
                 $"what was acknowledged more than {Lifetime.Words(backup.RecoveryPointSeconds)} ago can be restored"
             )
-            : new ConditionValue("Unknown", Reason.BackupAgentUnreachable, "no backup agent answers");
+            : ConditionValue.Unknown(Reason.BackupAgentUnreachable, "no backup agent answers");
     }
 
     /// <summary>Agents go on with the key that they have read, and do not miss its Secret until they restart.</summary>
     static ConditionValue? LostKey(ClusterView view, BackupSpec backup) =>
         view.Backup.IsKeyMissing && backup.EncryptionKeySecret is { } key
-            ? new ConditionValue(
-                "False",
+            ? ConditionValue.False(
                 Reason.SecretMissing,
                 $"Secret {key.Name} is gone; put the same key back under {key.Key}: "
                     + (
@@ -93,12 +84,11 @@ static class BackupReadyCondition
 
     static ConditionValue Nothing(ClusterView view) =>
         view.Backup.Agents.LastFailure() is { } failure
-            ? new ConditionValue(
-                "False",
+            ? ConditionValue.False(
                 failure.Reason,
                 $"nothing is backed up: {AgentContainer.Words(view.Spec.Backup!, failure)}"
             )
-            : new ConditionValue("Unknown", Reason.FirstBackup, "the first full backup is being taken");
+            : ConditionValue.Unknown(Reason.FirstBackup, "the first full backup is being taken");
 
     static ConditionValue Behind(ClusterView view, BackupSpec backup, DateTime until, bool heard)
     {
@@ -106,10 +96,10 @@ static class BackupReadyCondition
             $"nothing later than {until:u} can be restored, which is more than recoveryPointSeconds"
             + $" ({backup.RecoveryPointSeconds}) ago";
         if (!heard)
-            return new ConditionValue("False", Reason.BackupAgentUnreachable, $"{behind}, and no backup agent answers");
+            return ConditionValue.False(Reason.BackupAgentUnreachable, $"{behind}, and no backup agent answers");
         return view.Backup.Agents.LastFailure() is { } failure && failure.At.UtcDateTime > until
-            ? new ConditionValue("False", failure.Reason, $"{behind}: {AgentContainer.Words(backup, failure)}")
-            : new ConditionValue("False", Reason.BackupBehind, behind);
+            ? ConditionValue.False(failure.Reason, $"{behind}: {AgentContainer.Words(backup, failure)}")
+            : ConditionValue.False(Reason.BackupBehind, behind);
     }
 
     /// <summary>A full backup that is newer than the drill is another one than that which failed. That another agent's

@@ -12,7 +12,7 @@ namespace Operator.Core;
 /// counts: what it lacks is in the deltas after it.
 /// </remarks>
 /// <param name="Ask">The member whose agent is to be asked now; null for nobody.</param>
-public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask)
+public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask = null)
 {
     /// <param name="cluster">Null when there is none of that name.</param>
     /// <param name="agents">Those that answered.</param>
@@ -27,7 +27,7 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask)
     {
         var status = backup.Status ?? new StoreBackupStatus();
         if (status.Ended)
-            return new BackupRun(status, Ask: null);
+            return new BackupRun(status);
         // Another one under its name would be restored in place of the one that is meant.
         if (status.Phase is null && Labels.IsRestoredByVelero(backup.Metadata))
             return new BackupRun(
@@ -36,10 +36,9 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask)
                     "Velero brought this back without its status, which said what it was of. The backup itself is"
                         + " where it was: restore it by time or revision",
                     now
-                ),
-                Ask: null
+                )
             );
-        var run = new BackupRun(status, Ask: null);
+        var run = new BackupRun(status);
         if (status.Phase != StoreBackupStatus.Running || status.StartedAt is not { } started)
             return run with { Status = Start(backup, status.StartedAt, cluster, agents, now) };
         if (Overtaken(status, cluster) is { } overtaken)

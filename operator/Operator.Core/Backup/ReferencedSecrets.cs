@@ -3,13 +3,14 @@ using k8s.Models;
 
 namespace Operator.Core;
 
+/// <summary>A referenced Secret is missing or invalid.</summary>
 /// <param name="Reason">In one word.</param>
 /// <param name="Message">What is wrong with which Secret, and what to do. It tells nothing of what the Secret holds:
 /// who writes StoreClusters may not be allowed to read it.</param>
 public sealed record SecretError(Reason Reason, string Message);
 
-/// <summary>The Secrets that a spec names for backups and for pulling images. They are looked at while the cluster
-/// forms: agents say what theirs lack only later, and kubelets say nothing of one that is missing.</summary>
+/// <summary>Validates the backup and image pull Secrets during bootstrap. Agents report problems only later, and the
+/// kubelet does not report a missing pull Secret.</summary>
 public static class ReferencedSecrets
 {
     const int KeyBytes = 32;
@@ -74,7 +75,12 @@ public static class ReferencedSecrets
             return null;
         var entries = target.S3 is null ? OfAzure[..1] : OfS3;
         if (!there.TryGetValue(name, out var secret))
-            return Absent(name, @namespace, "the credentials for backups", entries);
+            return new SecretError(
+                Reason.SecretMissing,
+                $"Secret {name} does not exist; make it with the credentials for backups: kubectl create secret generic"
+                    + $" {name} -n {@namespace}"
+                    + $" {string.Join(' ', entries.Select(entry => $"--from-literal={entry}=..."))}"
+            );
         if (target.S3 is null)
             return OfAzure.Any(entry => Entry(secret, entry) is not null)
                 ? null
@@ -151,13 +157,6 @@ public static class ReferencedSecrets
                     + $" {(isInUse ? "put in the one that the backups were made with" : $"make another one: {make}")}"
             );
     }
-
-    static SecretError Absent(string name, string @namespace, string what, IEnumerable<string> entries) =>
-        new(
-            Reason.SecretMissing,
-            $"Secret {name} does not exist; make it with {what}: kubectl create secret generic {name} -n {@namespace}"
-                + $" {string.Join(' ', entries.Select(entry => $"--from-literal={entry}=..."))}"
-        );
 
     static byte[]? Entry(V1Secret secret, string name) =>
         secret.Data is { } data && data.TryGetValue(name, out var content) && content is { Length: > 0 }

@@ -2,8 +2,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>What people are told of a StoreBackupSchedule, as events. It is the change of its status that tells, so
-/// each thing is told once.</summary>
+/// <summary>An event of a StoreBackupSchedule. Events derive from status changes, so each is recorded once.</summary>
 public sealed record ScheduleEvent(Reason Reason, string Note)
 {
     /// <param name="schedule">With its status as it was.</param>

@@ -59,7 +59,7 @@ public sealed record ScheduleRun(
             && Reasons.Of(only) == Reason.Scheduled
             ? run.Say(
                 schedule,
-                new ConditionValue("True", Reason.BackupNotDeleted, undeleted),
+                ConditionValue.True(Reason.BackupNotDeleted, undeleted),
                 now,
                 run.Status.NextScheduleTime
             )
@@ -91,18 +91,14 @@ public sealed record ScheduleRun(
         if (schedule.Spec.Suspend)
             return (rest with { Status = idle with { InForce = null } }).Say(
                 schedule,
-                new ConditionValue(
-                    "False",
-                    Reason.Suspended,
-                    "spec.suspend is set: nothing is taken until it is taken away"
-                ),
+                ConditionValue.False(Reason.Suspended, "spec.suspend is set: nothing is taken until it is taken away"),
                 now,
                 next: null
             );
         if (BackupRun.NothingToBackUp(schedule.Spec.Cluster, cluster) is { } nothing)
             return (rest with { Status = idle, Again = rest.Again ?? RestWithoutCluster }).Say(
                 schedule,
-                new ConditionValue("False", Reason.NothingToBackUp, nothing),
+                ConditionValue.False(Reason.NothingToBackUp, nothing),
                 now,
                 next: null
             );
@@ -136,8 +132,7 @@ public sealed record ScheduleRun(
     )
     {
         var before = schedule.Status ?? new StoreBackupScheduleStatus();
-        var value = new ConditionValue(
-            "False",
+        var value = ConditionValue.False(
             Reason.BackupNotCreated,
             $"StoreBackup {wanted.Metadata.Name} could not be made: {why}"
         );
@@ -165,8 +160,7 @@ public sealed record ScheduleRun(
                 schedule,
                 times,
                 now,
-                new ConditionValue(
-                    "True",
+                ConditionValue.True(
                     Reason.BackupMissed,
                     $"{due:u} was missed: no operator looked within {deadline} s (startingDeadlineSeconds)"
                 )
@@ -176,8 +170,7 @@ public sealed record ScheduleRun(
                 schedule,
                 times,
                 now,
-                new ConditionValue(
-                    "True",
+                ConditionValue.True(
                     Reason.BackupSkipped,
                     $"{due:u} was skipped: StoreBackup {before.Metadata.Name} is still under way"
                         + $" ({before.Status?.Message ?? "nobody has looked at it"})"
@@ -278,14 +271,13 @@ public sealed record ScheduleRun(
     {
         times = null;
         if (zone is null)
-            return new ConditionValue(
-                "False",
+            return ConditionValue.False(
                 Reason.InvalidSchedule,
                 $"spec.timeZone is \"{schedule.Spec.TimeZone}\", which the operator does not know; write an"
                     + " IANA name such as Europe/Lisbon, or UTC"
             );
         (times, var wrong) = CronTimes.Parse(schedule.Spec.Schedule, zone);
-        return wrong is null ? null : new ConditionValue("False", Reason.InvalidSchedule, wrong);
+        return wrong is null ? null : ConditionValue.False(Reason.InvalidSchedule, wrong);
     }
 
     /// <summary>Until the next time.</summary>
@@ -299,8 +291,7 @@ public sealed record ScheduleRun(
         if (next is null)
             return waiting.Say(
                 schedule,
-                new ConditionValue(
-                    "False",
+                ConditionValue.False(
                     Reason.InvalidSchedule,
                     $"spec.schedule {schedule.Spec.Schedule} names no time in the future"
                 ),
@@ -310,7 +301,7 @@ public sealed record ScheduleRun(
         var kept = Create is null ? Kept(schedule) : null;
         return waiting.Say(
             schedule,
-            said ?? kept ?? new ConditionValue("True", Reason.Scheduled, "the next one is taken at nextScheduleTime"),
+            said ?? kept ?? ConditionValue.True(Reason.Scheduled, "the next one is taken at nextScheduleTime"),
             now,
             next
         );

@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>How a cluster comes to be, once.</summary>
+/// <summary>Bootstraps a new cluster exactly once, or resumes one from retained volumes.</summary>
 static class BootstrapRules
 {
     /// <summary>The token is in status before the first object exists, and with it what a StoreBackup's name stood for.

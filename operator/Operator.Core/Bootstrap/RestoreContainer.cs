@@ -3,7 +3,7 @@ using k8s.Models;
 namespace Operator.Core;
 
 /// <summary>Puts a backup onto the seed's empty disk before its store starts. It is there until the cluster has formed:
-/// a member whose ticket is not <c>form</c> never restores, whatever becomes of its disk.</summary>
+/// a member whose mode is not <c>form</c> never restores, whatever becomes of its disk.</summary>
 /// <remarks>
 /// 1. the container is started again until it succeeds, and the store's is not started before: a damaged backup is
 /// never served;

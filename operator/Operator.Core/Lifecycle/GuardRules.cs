@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>Rules that stop the ones below, and what guards data whatever else is stopped.</summary>
+/// <summary>Rules that halt the planner while the spec, the ownership or the cluster's identity is in doubt.</summary>
 static class GuardRules
 {
     /// <summary>Owner references do the deleting, so there is no finalizer that could wedge a namespace.</summary>

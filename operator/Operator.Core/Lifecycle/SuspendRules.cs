@@ -41,7 +41,8 @@ static class SuspendRules
             ? $"spec.suspend is set: {running} of {diagnosis.Members.Count} members are still stopping"
         : diagnosis.Members.FirstOrDefault(member => member is { Set: not null, Claim: null }) is { } bare
             ? $"spec.suspend is set: no member runs, and volume claim {bare.Name.Claim} is gone. Is its"
-                + $" PersistentVolume still there? Then {ClaimState.ReleaseAdvice}, and make the claim anew for it before you"
+                + $" PersistentVolume still there? Then {ClaimState.ReleaseAdvice}, and make the"
+                + $" claim anew for it before you"
                 + " go on: else the member gets an empty one"
         : "spec.suspend is set: no member runs, and the volumes are kept; set it to false to resume";
 }

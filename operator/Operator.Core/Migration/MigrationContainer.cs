@@ -2,7 +2,8 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>Copies a running etcd onto the seed's empty disk, and follows it until it is told to switch over.</summary>
+/// <summary>The init container that copies a running etcd to the first member's disk and follows it until the
+/// switchover.</summary>
 /// <remarks>
 /// 1. it runs before the store's container, so nobody can write into the cluster while it follows etcd;
 /// 2. the annotation <see cref="Annotations.SwitchOver"/> of its pod tells it, and the pod need not be restarted;

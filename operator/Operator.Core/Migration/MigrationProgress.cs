@@ -1,6 +1,6 @@
 namespace Operator.Core;
 
-/// <summary>What `store migrate` answers at /status in the seed's pod.</summary>
+/// <summary>The response of `store migrate` at /status in the first member's pod.</summary>
 public sealed record MigrationProgress
 {
     public const string Copying = "Copying";

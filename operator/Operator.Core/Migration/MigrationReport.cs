@@ -19,22 +19,22 @@ static class MigrationReport
         return copy switch
         {
             { Reason: { } reason } => Failure(reason, copy.Message, etcd),
-            { Stage: MigrationProgress.Copying } => new(
-                "False",
+            { Stage: MigrationProgress.Copying } => ConditionValue.False(
                 Reason.CopyingEtcd,
                 copy.Message is { Length: > 0 } why ? why : "copying etcd"
             ),
-            _ when etcd.SwitchOver || copy.Stage == MigrationProgress.SwitchingOver => new(
-                "False",
+            _ when etcd.SwitchOver || copy.Stage == MigrationProgress.SwitchingOver => ConditionValue.False(
                 Reason.SwitchingOver,
                 "stopping writes to etcd and copying the remaining changes"
             ),
-            { LagSeconds: <= LagSecondsMost } => new(
-                "True",
+            { LagSeconds: <= LagSecondsMost } => ConditionValue.True(
                 Reason.FollowingEtcd,
                 "the copy keeps up with etcd and serves no clients; set spec.bootstrap.etcd.switchOver to replace etcd"
             ),
-            _ => new("False", Reason.EtcdCopyBehind, $"the copy is more than {LagSecondsMost} seconds behind etcd"),
+            _ => ConditionValue.False(
+                Reason.EtcdCopyBehind,
+                $"the copy is more than {LagSecondsMost} seconds behind etcd"
+            ),
         };
     }
 
@@ -80,6 +80,6 @@ static class MigrationReport
             "CredentialsInvalid" => (Reason.EtcdCredentialsRejected, $". See {secret}"),
             _ => (Reason.EtcdCopyFailed, ""),
         };
-        return new ConditionValue("False", reason, message + advice);
+        return ConditionValue.False(reason, message + advice);
     }
 }

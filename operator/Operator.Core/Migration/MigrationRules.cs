@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>What the seed is told while it copies an etcd and has yet to serve.</summary>
+/// <summary>Keeps the migrating pod's source and switchover annotation in line with the spec.</summary>
 static class MigrationRules
 {
     /// <param name="wanted">Its pod's template, as the spec asks for it now.</param>

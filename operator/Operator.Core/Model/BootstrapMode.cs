@@ -2,32 +2,29 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>What a member with an <em>empty</em> disk may do. A disk that holds a member's data decides over any
-/// ticket.</summary>
+/// <summary>What a member may do when it starts with an empty disk. A disk with data overrides any mode.</summary>
 /// <remarks>
-/// The life of a ticket, for the second member of <c>orders</c>:
+/// The modes of the second member of <c>orders</c>:
 /// <code>
-/// join    --initial-cluster=orders-1=...,orders-2=... --initial-cluster-state=existing   until it has joined
-/// sealed  --initial-cluster=orders-2=...              --initial-cluster-state=existing   from then on
+/// join      --initial-cluster=orders-1=...,orders-2=... --initial-cluster-state=existing   until it has joined
+/// existing  --initial-cluster=orders-2=...              --initial-cluster-state=existing   from then on
 /// </code>
-/// A sealed member that comes back with an empty disk finds nobody to join and fails, loudly and for ever. Were it
-/// still to hold its first ticket:
-///   1. orders-1 forms the cluster, three members serve, a client writes x;
-///   2. orders-1 loses its disk and is started with state "new" again;
-///   3. it forms a second cluster with the very same ids, answers health checks, and does not know x.
-/// A joiner that joined again with its old id and an empty log would break promises it had made (its vote, its
-/// acknowledgements) just the same. Changing a StatefulSet's template restarts nothing (OnDelete), so sealing needs no
-/// restart and never waits for one (<see cref="StagedTemplate"/>).
+/// In the mode existing, a member with an empty disk finds no peers and fails. If it kept its first mode instead:
+///   1. orders-1 bootstraps the cluster, and a client writes x;
+///   2. orders-1 loses its disk and starts with state "new" again;
+///   3. it bootstraps a second cluster with the same IDs, passes health checks, and does not have x.
+/// Rejoining with an old ID and an empty log would likewise break the member's votes and acknowledgements. The mode
+/// changes without a restart, because the StatefulSet's update strategy is OnDelete.
 /// </remarks>
 public sealed record BootstrapMode(BootstrapKind Kind, string InitialCluster)
 {
     public static BootstrapMode Form(MemberName member, string @namespace) =>
         new(BootstrapKind.Form, Entry(member, @namespace));
 
-    public static BootstrapMode Sealed(MemberName member, string @namespace) =>
-        new(BootstrapKind.Sealed, Entry(member, @namespace));
+    public static BootstrapMode Existing(MemberName member, string @namespace) =>
+        new(BootstrapKind.Existing, Entry(member, @namespace));
 
-    /// <summary>For the last one of a cluster that has lost its quorum for good (<see cref="RepairRules"/>).</summary>
+    /// <summary>For the last one of a cluster that has lost its quorum for good (<c>RepairRules</c>).</summary>
     public static BootstrapMode Forced(MemberName member, string @namespace) =>
         new(BootstrapKind.Forced, Entry(member, @namespace));
 
@@ -51,18 +48,12 @@ public sealed record BootstrapMode(BootstrapKind Kind, string InitialCluster)
     /// so.</summary>
     public string InitialClusterState => Kind == BootstrapKind.Form ? "new" : "existing";
 
-    /// <summary>The ticket that a StatefulSet was made with; null when its annotations tell of none.</summary>
-    public static BootstrapMode? Of(V1StatefulSet set)
-    {
-        var annotations = set.Metadata.Annotations;
-        return
-            annotations is not null
-            && annotations.TryGetValue(Annotations.BootstrapMode, out var kind)
-            && Enum.TryParse<BootstrapKind>(kind, ignoreCase: true, out var parsed)
-            && annotations.TryGetValue(Annotations.InitialCluster, out var members)
-            ? new BootstrapMode(parsed, members)
+    /// <summary>The mode that a StatefulSet was made with; null when its annotations tell of none.</summary>
+    public static BootstrapMode? Of(V1StatefulSet set) =>
+        Enum.TryParse<BootstrapKind>(set.GetAnnotation(Annotations.BootstrapMode), ignoreCase: true, out var kind)
+        && set.GetAnnotation(Annotations.InitialCluster) is { } members
+            ? new BootstrapMode(kind, members)
             : null;
-    }
 
     static string Entry(MemberName member, string @namespace) => $"{member}={member.PeerUrl(@namespace)}";
 }
@@ -71,6 +62,6 @@ public enum BootstrapKind
 {
     Form,
     Join,
-    Sealed,
+    Existing,
     Forced,
 }

@@ -39,7 +39,8 @@ static class ClaimState
     public static string? LostForGood(ClusterView view, MemberHealth member, string what) =>
         member is { Pod: not null, Claim: { Metadata.DeletionTimestamp: not null } claim } && !IsUnbound(claim)
             ? $"somebody deleted volume claim {claim.Metadata.Name}, which goes with its data as soon as pod"
-                + $" {member.Name.Pod} is gone, and {what} ends that pod. To keep the data, {RetainAdvice}. Then, or if nobody"
+                + $" {member.Name.Pod} is gone, and {what} ends that pod. To keep the data,"
+                + $" {RetainAdvice}. Then, or if nobody"
                 + $" needs it, run kubectl delete pod {member.Name.Pod} -n {view.Namespace} --force"
             : null;
 

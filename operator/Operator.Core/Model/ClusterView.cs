@@ -27,7 +27,7 @@ public sealed record ClusterView
     public IEnumerable<Rule> Rules => Features.SelectMany(feature => feature.Rules).OrderBy(rule => rule.Priority);
 
     /// <summary>What is wrong with the spec that was written, while <see cref="Cluster"/> has the last valid one
-    /// (<see cref="AcceptedSpec"/>); null otherwise.</summary>
+    /// (<c>AcceptedSpec</c>); null otherwise.</summary>
     public string? SpecError { get; init; }
 
     /// <summary>When it was gathered: the only clock that the core has.</summary>
@@ -97,7 +97,8 @@ public sealed record ClusterView
     /// <summary>What the spec asks for, by the default that the cluster has taken up.</summary>
     public string Image => StoreImage.Of(Spec, TakenDefaultImage);
 
-    /// <summary>The default image that this cluster has adopted; a new one waits for <see cref="RolloutThrottle"/>.</summary>
+    /// <summary>The default image that this cluster has adopted; a new one waits for
+    /// <c>RolloutThrottle</c>.</summary>
     public string TakenDefaultImage => Status.DefaultImage ?? DefaultImage;
 
     public string Name => Cluster.Metadata.Name;

@@ -20,6 +20,12 @@ public static class ConditionTypes
 public readonly record struct ConditionValue(string Status, Reason Reason, string Message)
 {
     public string Message { get; init; } = BoundedText.Of(Message);
+
+    public static ConditionValue True(Reason reason, string message) => new("True", reason, message);
+
+    public static ConditionValue False(Reason reason, string message) => new("False", reason, message);
+
+    public static ConditionValue Unknown(Reason reason, string message) => new("Unknown", reason, message);
 }
 
 public static class Conditions

@@ -2,13 +2,9 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>The rule above all others. The operator deletes data only in two cases:
-/// 1. the same data is served by other members, and a majority confirms it;
-/// 2. a person asked for it in a field that names this data.
-/// Everything else is kept, is listed in status.keptVolumes, and can be used again. A claim that never had a volume has
-/// no data.</summary>
-/// <remarks>The planner asks here about every step, whichever rule it comes from. A volume claim is all that holds
-/// data: StatefulSets and pods can be made again.</remarks>
+/// <summary>The data-safety rule, which the planner applies to every step. A PVC is deleted only if a majority confirms
+/// that other members serve its data, if a user requested it in a field that names this data, or if it was never bound.
+/// All other PVCs are retained and listed in status.keptVolumes.</summary>
 static class DataSafety
 {
     /// <summary>Null when the step deletes no data, or may.</summary>

@@ -1,6 +1,6 @@
 namespace Operator.Core;
 
-/// <summary>The delay between retries, which doubles with every failure.</summary>
+/// <summary>Each retry waits as long as all earlier attempts have taken together, up to 30 seconds.</summary>
 public static class ExponentialBackoff
 {
     /// <summary>It is short, because no watch reports a raised quota or a granted permission.</summary>

@@ -14,15 +14,9 @@ static class InheritedMetadata
     {
         if (spec.InheritedMetadata is not { } inherited)
             return;
-        metadata.Labels = UserLabels.Under(
-            new Dictionary<string, string>(metadata.Labels ?? new Dictionary<string, string>()),
-            inherited.Labels
-        );
+        metadata.Labels = UserLabels.Under(metadata.Labels, inherited.Labels);
         if (inherited.Annotations is { Count: > 0 })
-            metadata.Annotations = UserLabels.Under(
-                new Dictionary<string, string>(metadata.Annotations ?? new Dictionary<string, string>()),
-                inherited.Annotations
-            );
+            metadata.Annotations = UserLabels.Under(metadata.Annotations, inherited.Annotations);
     }
 
     /// <summary>As <see cref="Give"/>, to what is patched later on.</summary>
@@ -43,14 +37,8 @@ static class InheritedMetadata
             return own;
         return new PodMetadataSpec
         {
-            Labels = UserLabels.Under(
-                new Dictionary<string, string>(own?.Labels ?? new Dictionary<string, string>()),
-                inherited.Labels
-            ),
-            Annotations = UserLabels.Under(
-                new Dictionary<string, string>(own?.Annotations ?? new Dictionary<string, string>()),
-                inherited.Annotations
-            ),
+            Labels = UserLabels.Under(own?.Labels, inherited.Labels),
+            Annotations = UserLabels.Under(own?.Annotations, inherited.Annotations),
         };
     }
 

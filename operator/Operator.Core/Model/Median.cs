@@ -1,6 +1,7 @@
 namespace Operator.Core;
 
-/// <summary>Numbers that several members, or several agents, tell of the same thing.</summary>
+/// <summary>Combines values that several members or agents report, so that one compromised member cannot raise the
+/// result.</summary>
 static class Median
 {
     /// <summary>One that at least half of them have reached. The highest would be whatever a single one says that

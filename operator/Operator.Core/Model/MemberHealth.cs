@@ -27,7 +27,7 @@ public sealed record MemberHealth(MemberName Name, Health Health)
     public string? Wanted { get; init; }
 
     /// <summary>Names the template that its StatefulSet has, which is older than the wanted one until its turn has come
-    /// (<see cref="StagedTemplate"/>).</summary>
+    /// (<c>StagedTemplate</c>).</summary>
     public string? Held => Annotation(Set?.Spec.Template.Metadata, Annotations.Render);
 
     /// <summary>Names the template that its pod was made from.</summary>

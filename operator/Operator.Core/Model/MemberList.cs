@@ -1,7 +1,6 @@
 namespace Operator.Core;
 
-/// <summary>The store's member list, read linearizably: no member was added or removed that is not in it when the read
-/// began.</summary>
+/// <summary>The store's member list from a linearizable read.</summary>
 public sealed record MemberList(string ClusterId, IReadOnlyList<ListedMember> Members)
 {
     /// <summary>Seven vote, and as many more may be on their way in or out, or be strangers.</summary>
@@ -58,20 +57,19 @@ public sealed record MemberReport(
     /// <summary>The newest revision that it has given out.</summary>
     public long Revision { get; init; }
 
-    /// <summary>Of the last entry of its log, like <see cref="LastLogIndex"/>; 0 while it follows a leader, and of
-    /// versions that do not tell.</summary>
+    /// <summary>Of the last entry of its log, like <see cref="LastLogIndex"/>; 0 while it follows a leader.
+    /// </summary>
     public ulong LastLogTerm { get; init; }
 
     public ulong LastLogIndex { get; init; }
 
     /// <summary>How far its log reaches, to be compared as Raft compares logs: whoever has the later term, and then the
-    /// longer log, has every write that was acknowledged. Versions that do not tell are compared by what is
+    /// longer log, has every write that was acknowledged. Members that follow a leader are compared by what is
     /// committed.</summary>
     public (ulong Term, ulong Index, ulong Committed, ulong Applied) LogEnd =>
         (LastLogTerm, LastLogIndex, RaftIndex, AppliedIndex);
 
-    /// <summary>When something was last written to its log; null while it follows a leader, and of versions that do not
-    /// tell.</summary>
+    /// <summary>When something was last written to its log; null while it follows a leader.</summary>
     public DateTime? LastWrite { get; init; }
 
     /// <summary>Bytes of its database on disk.</summary>

@@ -1,6 +1,7 @@
 namespace Operator.Core;
 
-/// <summary>How many members have to say the same before anybody is removed or anything deleted.</summary>
+/// <summary>Requires a majority of members to report the same member list before anything is removed or
+/// deleted.</summary>
 /// <remarks>
 /// One member is not enough, whatever it says of itself:
 ///   1. somebody has taken over orders-1, which leads, and has it say that it is alone in the list;

@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>A member that does not come back by itself: its disk or its node is gone.</summary>
+/// <summary>A member whose disk or node is gone, so that it does not recover without being replaced.</summary>
 /// <param name="Since">When that began; what healing waits is counted from here.</param>
 public sealed record MemberLoss(Reason Reason, DateTime Since, string Message)
 {

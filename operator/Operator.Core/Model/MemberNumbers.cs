@@ -1,5 +1,6 @@
 namespace Operator.Core;
 
+/// <summary>Allocates member numbers, which are never reused.</summary>
 static class MemberNumbers
 {
     /// <summary>One above every number of which there is any trace: status may have been lost, and a retained volume

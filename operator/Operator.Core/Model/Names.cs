@@ -59,7 +59,7 @@ public static class Annotations
     /// <summary>On a StoreCluster: the name of a member to replace.</summary>
     public const string ReplaceMember = "storecluster.io/replace-member";
 
-    /// <summary>On a StoreCluster: MEMBER@TERM. See <see cref="LeaderTransfer"/>.</summary>
+    /// <summary>On a StoreCluster: MEMBER@TERM. See <c>LeaderTransfer</c>.</summary>
     public const string TransferLeader = "storecluster.io/transfer-leader";
 
     /// <summary>Fingerprint of the object as it was last rendered.</summary>
@@ -89,10 +89,10 @@ public static class Annotations
         TransferLeader,
     ];
 
-    /// <summary>On a StatefulSet: <c>form</c>, <c>join</c> or <c>sealed</c>. See <see cref="BootstrapMode"/>.</summary>
-    public const string BootstrapMode = "storecluster.io/ticket";
+    /// <summary>On a StatefulSet: its <see cref="BootstrapKind"/>, in lower case.</summary>
+    public const string BootstrapMode = "storecluster.io/bootstrap-mode";
 
-    /// <summary>On a StatefulSet: the --initial-cluster of its ticket.</summary>
+    /// <summary>On a StatefulSet: the --initial-cluster of its mode.</summary>
     public const string InitialCluster = "storecluster.io/initial-cluster";
 
     /// <summary>On every object of a cluster: its token, from which a lost status is found again.</summary>
@@ -127,13 +127,13 @@ public static class Annotations
     /// <summary>On a pod that copies an etcd: true when it is to take etcd's place.</summary>
     public const string SwitchOver = "storecluster.io/switch-over";
 
-    /// <summary>On a pod: fingerprint of what it runs, the ticket left out. A pod that differs from what is wanted has
+    /// <summary>On a pod: fingerprint of what it runs, the mode left out. A pod that differs from what is wanted has
     /// to be restarted.</summary>
     public const string Render = "storecluster.io/render";
 }
 
-/// <summary>Every name that the operator gives to objects of a cluster. Labels are no proof: anybody can write
-/// them.</summary>
+/// <summary>The names of all objects that the operator may create for a cluster. Labels prove nothing, because any user
+/// can set them.</summary>
 public static class ReservedNames
 {
     public static bool Contains(string cluster, string name) =>

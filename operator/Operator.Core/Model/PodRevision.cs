@@ -4,8 +4,8 @@ namespace Operator.Core;
 
 /// <summary>Finds pods that were created from a template that the operator did not write.</summary>
 /// <remarks>Webhooks change pods, so a pod cannot be compared with its template. The StatefulSet controller's revision
-/// is compared instead. The operator also changes templates without a restart, for example to seal a ticket: each write
-/// therefore records which earlier revisions remain acceptable.</remarks>
+/// is compared instead. The operator also changes templates without a restart, for example for a new bootstrap mode.
+/// Each write therefore records which earlier revisions remain acceptable.</remarks>
 public static class PodRevision
 {
     public const string Label = "controller-revision-hash";

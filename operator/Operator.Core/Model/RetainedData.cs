@@ -1,10 +1,9 @@
-using System.Globalization;
 using k8s;
 using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>The data of one cluster on volumes that nobody uses, as their claims tell of it.</summary>
+/// <summary>The data of one cluster on PVCs that no member uses, as their annotations describe it.</summary>
 /// <remarks>
 /// 1. orders is deleted; its volumes stay, as they do unless somebody wants otherwise;
 /// 2. it is applied again. An empty cluster beside the volumes would hide the data;
@@ -16,7 +15,7 @@ namespace Operator.Core;
 public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName> Members)
 {
     /// <summary>Somebody has made the claims anew for volumes that hold data, and named it as he was told to
-    /// (<see cref="BootstrapRules"/>).</summary>
+    /// (<c>BootstrapRules</c>).</summary>
     public bool IsNamedByHand { get; init; }
 
     /// <summary>A second member is only added when the first one's claim names the cluster's id.</summary>
@@ -25,7 +24,7 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
     /// <summary>The cluster that served last comes first. One that never formed has no data that another could
     /// hide.</summary>
     /// <param name="repaired">Asks for the volumes alone that a repair went on without
-    /// (<see cref="RepairRules"/>).</param>
+    /// (<c>RepairRules</c>).</param>
     public static IReadOnlyList<RetainedData> Of(ClusterView view, bool repaired = false) =>
         [
             .. view
@@ -63,12 +62,11 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
             .StatefulSets.Where(set =>
                 !view.IsOthers(set) && MemberName.Parse(view.Name, set.Metadata.Name) is not null
             )
-            .Select(set => set.Metadata.Annotations)
-            .OfType<IDictionary<string, string>>()
-            .Where(annotations => annotations.ContainsKey(Annotations.ClusterToken))
-            .Select(annotations => ((string, int?)?)(annotations[Annotations.ClusterToken], EpochOf(annotations)))
-            .OrderByDescending(found => found!.Value.Item2 ?? 1)
-            .FirstOrDefault();
+            .Where(set => set.GetAnnotation(Annotations.ClusterToken) is not null)
+            .MaxBy(set => VolumeIdentity.EpochOf(set) ?? 1)
+            is { } latest
+            ? (latest.GetAnnotation(Annotations.ClusterToken), VolumeIdentity.EpochOf(latest))
+            : null;
 
     /// <summary>Whether it is this cluster's and only lost its owner, as after kubectl delete --cascade=orphan or a
     /// restore by Velero. Labels alone prove nothing: anybody can write them. The token is random, and only what this
@@ -80,16 +78,9 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
     /// that the operator makes. Of a Secret he would know the key.
     /// </remarks>
     public static bool IsOrphan(ClusterView view, IKubernetesObject<V1ObjectMeta> child) =>
-        child.Metadata
-            is {
-                DeletionTimestamp: null,
-                OwnerReferences: null or { Count: 0 },
-                Labels: { } labels,
-                Annotations: { } annotations
-            }
-        && labels.TryGetValue(Labels.Cluster, out var cluster)
-        && cluster == view.Name
-        && annotations.TryGetValue(Annotations.ClusterToken, out var held)
+        child.Metadata is { DeletionTimestamp: null, OwnerReferences: null or { Count: 0 } }
+        && child.GetLabel(Labels.Cluster) == view.Name
+        && child.GetAnnotation(Annotations.ClusterToken) is { } held
         && child switch
         {
             V1StatefulSet => held == (view.Status.ClusterToken ?? TokenOf(view)),
@@ -97,10 +88,4 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
                 || view.Claims.Any(claim => VolumeIdentity.Of(claim)?.Token == held),
             _ => true,
         };
-
-    static int? EpochOf(IDictionary<string, string> annotations) =>
-        annotations.TryGetValue(Annotations.Epoch, out var text)
-        && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
-            ? epoch
-            : null;
 }

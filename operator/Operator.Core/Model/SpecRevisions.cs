@@ -5,8 +5,8 @@ using k8s.Models;
 namespace Operator.Core;
 
 /// <summary>Earlier specs that the operator may have to return to, stored as ControllerRevisions and named by their
-/// hash. Status names at most two: the last valid spec (<see cref="AcceptedSpec"/>) and the last one with which all
-/// members were ready (<see cref="Rollback"/>). At rest both are the current spec.</summary>
+/// hash. Status names at most two: the last valid spec (<c>AcceptedSpec</c>) and the last one with which all
+/// members were ready (<c>Rollback</c>). At rest both are the current spec.</summary>
 public static class SpecRevisions
 {
     /// <summary>Distinguishes them from the StatefulSets' revisions, which inherit the pods' labels.</summary>

@@ -10,17 +10,13 @@ static class UserLabels
 
     /// <summary>What the operator says itself comes first and decides.</summary>
     public static Dictionary<string, string> Under(
-        Dictionary<string, string> own,
+        IEnumerable<KeyValuePair<string, string>>? own,
         IReadOnlyDictionary<string, string>? added
     )
     {
-        foreach (
-            var (key, value) in (added ?? new Dictionary<string, string>()).OrderBy(
-                pair => pair.Key,
-                StringComparer.Ordinal
-            )
-        )
-            own.TryAdd(key, value);
-        return own;
+        var all = own?.ToDictionary() ?? [];
+        foreach (var key in added?.Keys.Order(StringComparer.Ordinal).ToList() ?? [])
+            all.TryAdd(key, added![key]);
+        return all;
     }
 }

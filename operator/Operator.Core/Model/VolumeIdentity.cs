@@ -1,10 +1,11 @@
 using System.Globalization;
+using k8s;
 using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>What a volume claim says of the data on its volume, so that the data is found again when the StoreCluster
-/// and its status are gone.</summary>
+/// <summary>The annotations that tie a PVC to its cluster, so that the data is found after the StoreCluster is
+/// deleted.</summary>
 /// <param name="Token">Of the cluster that the data belongs to.</param>
 /// <param name="Epoch">Each cluster that begins beside older data has a higher one: the highest is the last that
 /// served.</param>
@@ -22,7 +23,7 @@ public sealed record VolumeIdentity(string Token, int Epoch, string? ClusterId, 
     ///      ever as a member that cannot start.</summary>
     public const string Leaving = "Leaving";
 
-    /// <summary>A repair has the cluster go on without its member (<see cref="RepairRules"/>). Others may lack what it
+    /// <summary>A repair has the cluster go on without its member (<c>RepairRules</c>). Others may lack what it
     /// holds, so it stays, whatever is wanted of removed members' volumes.</summary>
     public const string Repaired = "Repaired";
 
@@ -33,24 +34,27 @@ public sealed record VolumeIdentity(string Token, int Epoch, string? ClusterId, 
     public static VolumeIdentity Of(StoreCluster cluster, string token) =>
         new(token, cluster.Status?.Epoch ?? 1, cluster.Status?.ClusterId, cluster.Status?.Bootstrap, Removed: null);
 
-    /// <summary>Null when the claim says nothing: an operator that did not write marks yet has made it.</summary>
-    public static VolumeIdentity? Of(V1PersistentVolumeClaim claim)
-    {
-        var annotations = claim.Metadata.Annotations;
-        string? Text(string name) =>
-            annotations is not null && annotations.TryGetValue(name, out var text) ? text : null;
-        return Text(Annotations.ClusterToken) is { } token
+    /// <summary>Null for a PVC without the annotations, such as one that a user created.</summary>
+    public static VolumeIdentity? Of(V1PersistentVolumeClaim claim) =>
+        claim.GetAnnotation(Annotations.ClusterToken) is { } token
             ? new VolumeIdentity(
                 token,
-                int.TryParse(Text(Annotations.Epoch), NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
-                    ? epoch
-                    : 1,
-                Text(Annotations.ClusterId),
-                Text(Annotations.Bootstrap),
-                Text(Annotations.Removed)
+                EpochOf(claim) ?? 1,
+                claim.GetAnnotation(Annotations.ClusterId),
+                claim.GetAnnotation(Annotations.Bootstrap),
+                claim.GetAnnotation(Annotations.Removed)
             )
             : null;
-    }
+
+    internal static int? EpochOf(IKubernetesObject<V1ObjectMeta> item) =>
+        int.TryParse(
+            item.GetAnnotation(Annotations.Epoch),
+            NumberStyles.None,
+            CultureInfo.InvariantCulture,
+            out var epoch
+        )
+            ? epoch
+            : null;
 
     public bool IsOn(V1PersistentVolumeClaim claim) => Of(claim) == this;
 

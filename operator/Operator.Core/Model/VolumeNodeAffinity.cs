@@ -2,9 +2,8 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>Where a volume can be used, by its PersistentVolume's nodeAffinity and the Node objects. What the scheduler
-/// says in events and conditions has other
-/// words in each version, and the same ones for a node that is full and for one that burnt.</summary>
+/// <summary>The state of the nodes that a PersistentVolume is bound to. It is read from the objects, because the
+/// scheduler's messages do not distinguish a full node from a lost one.</summary>
 public abstract record VolumeNodeAffinity
 {
     VolumeNodeAffinity() { }

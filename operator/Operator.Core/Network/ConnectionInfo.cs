@@ -1,6 +1,6 @@
 namespace Operator.Core;
 
-/// <summary>How an application reaches the cluster.</summary>
+/// <summary>The endpoints and the Secret that clients use to connect.</summary>
 static class ConnectionInfo
 {
     public static IReadOnlyList<string>? Endpoints(ClusterView view)

@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>Who beside clients and members talks to pods of StoreClusters.</summary>
+/// <summary>The namespaces that need access to members, other than those of clients.</summary>
 /// <param name="Operator">The operator's own namespace.</param>
 /// <param name="Monitoring">Namespaces that Prometheus is in; none means pods that are labelled as Prometheus, wherever
 /// they are.</param>

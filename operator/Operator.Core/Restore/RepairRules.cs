@@ -57,7 +57,8 @@ static class RepairRules
     /// <summary>How to keep the data of the last that has it. The claims of lost members say whose data they hold. If
     /// this one did not say it as well, the cluster would go on without it.</summary>
     const string MakeAnew =
-        $"save the YAML of that claim, {ClaimState.RetainAdvice}, delete the StoreCluster, {ClaimState.ReleaseAdvice}, make the claim"
+        $"save the YAML of that claim, {ClaimState.RetainAdvice}, delete the StoreCluster,"
+        + $" {ClaimState.ReleaseAdvice}, make the claim"
         + " anew for that volume with the same labels and annotations, and apply the StoreCluster again";
 
     /// <summary>Which data would go with the pods that a repair ends, and how to go on; null when none would. Somebody
@@ -112,7 +113,7 @@ static class RepairRules
     {
         if (member.Pod is not { } pod || !IsForced(pod))
             return null;
-        return Give(diagnosis, member, BootstrapMode.Sealed(member.Name, diagnosis.View.Namespace))
+        return Give(diagnosis, member, BootstrapMode.Existing(member.Name, diagnosis.View.Namespace))
             ?? (
                 pod.Metadata.DeletionTimestamp is null
                     ? Restart(member, pod, "it serves alone, and others may join")

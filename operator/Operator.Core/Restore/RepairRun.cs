@@ -90,12 +90,11 @@ static class RepairRun
     public static StoreRestoreStatus Follow(
         StoreRestore restore,
         StoreRestoreStatus status,
-        StoreCluster? cluster,
+        StoreCluster cluster,
         DateTime now
     )
     {
-        if (cluster?.Status is not { } seen)
-            return RestoreRun.Fail(status, $"StoreCluster {restore.Spec.Cluster} is gone", now);
+        var seen = cluster.Status!;
         if (seen.Repair?.Uid != restore.Metadata.Uid)
         {
             if ((seen.Epoch ?? 1) >= status.EpochAfter)
@@ -155,11 +154,8 @@ static class RepairRun
             return $"there is no StoreCluster {spec.Cluster} in this namespace";
         if (around.Other is { } other)
             return RestorePlan.UnderWay(spec, other);
-        if (cluster.Spec.Paused)
-            return $"StoreCluster {spec.Cluster} is paused; take spec.paused away";
-        // Who was stopped is not lost, and nobody could be asked for what he has.
-        if (cluster.Spec.Suspend)
-            return $"StoreCluster {spec.Cluster} is suspended; take spec.suspend away";
+        if (RestorePlan.Stopped(cluster) is { } stopped)
+            return stopped;
         if (HasQuorum(cluster))
             return $"{cluster.Status!.Survivors!.Count} members of StoreCluster {spec.Cluster} answer, which is a"
                 + " quorum: nobody is lost for good, and a repair would give the others up. See its condition"

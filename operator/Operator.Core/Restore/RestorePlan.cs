@@ -57,10 +57,8 @@ abstract record RestorePlan
             return new Refused($"StoreCluster {spec.Cluster} has not formed yet");
         if (around.Other is { } other)
             return new Refused(UnderWay(spec, other));
-        if (cluster.Spec.Paused)
-            return new Refused($"StoreCluster {spec.Cluster} is paused; take spec.paused away");
-        if (cluster.Spec.Suspend)
-            return new Refused($"StoreCluster {spec.Cluster} is suspended; take spec.suspend away");
+        if (Stopped(cluster) is { } stopped)
+            return new Refused(stopped);
         return
             spec.SafetyBackup == StoreRestoreSpec.Required && status.FormedAt is not null && cluster.Spec.Backup is null
             ? new Refused(
@@ -207,4 +205,11 @@ abstract record RestorePlan
     /// <summary>As spec.time takes it.</summary>
     static string Text(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);
+
+    /// <summary>Null unless the cluster is paused or suspended. A suspended member is not lost, and cannot report what
+    /// it has.</summary>
+    public static string? Stopped(StoreCluster cluster) =>
+        cluster.Spec.Paused ? $"StoreCluster {cluster.Metadata.Name} is paused; take spec.paused away"
+        : cluster.Spec.Suspend ? $"StoreCluster {cluster.Metadata.Name} is suspended; take spec.suspend away"
+        : null;
 }

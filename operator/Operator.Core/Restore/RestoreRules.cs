@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>Taking a cluster that is there back to a backup: giving up an epoch, and beginning the next.</summary>
+/// <summary>Restores a running cluster from a backup, by retiring one epoch and bootstrapping the next.</summary>
 /// <remarks>
 /// 1. a StoreRestore was confirmed and its safety backup is there; its uid goes to status as the new cluster token,
 /// with the epoch, what is to be restored, and the revision that it has to lie
@@ -66,7 +66,7 @@ static class RestoreRules
     static V1PersistentVolumeClaim NextVolume(ClusterView view)
     {
         var next = MemberNumbers.Next(view);
-        var mode = BootstrapMode.Sealed(next, view.Namespace);
+        var mode = BootstrapMode.Existing(next, view.Namespace);
         var claim = DesiredStatefulSet.Member(view, next, mode, set: null).Spec.VolumeClaimTemplates[0];
         (claim.Metadata.Name, claim.Metadata.NamespaceProperty) = (next.Claim, view.Namespace);
         return claim;
@@ -161,9 +161,7 @@ static class RestoreRules
     static RestorationStatus Resumed(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
     {
         var seed = view.StatefulSets.Where(set =>
-                view.Owns(set)
-                && set.Metadata.Annotations?.TryGetValue(Annotations.ClusterToken, out var token) == true
-                && token == view.Status.ClusterToken
+                view.Owns(set) && set.GetAnnotation(Annotations.ClusterToken) == view.Status.ClusterToken
             )
             .Select(set => MemberName.Parse(view.Name, set.Metadata.Name)?.Number)
             .Concat(

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Operator.Core;
 
-/// <summary>What a StoreRestore is decided from.</summary>
+/// <summary>The observed state from which a StoreRestore is reconciled.</summary>
 /// <param name="Cluster">Null when there is none of that name.</param>
 /// <param name="Named">The StoreBackup that it names; null when there is none, or none is named.</param>
 /// <param name="Other">Another StoreRestore of this cluster that is under way.</param>
@@ -31,7 +31,7 @@ public sealed record RestoreContext(
 /// nothing after.
 /// </remarks>
 /// <param name="Ask">The member whose agent is to be asked for the safety backup now; null for nobody.</param>
-public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
+public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = null)
 {
     static readonly TimeSpan PlanAnew = TimeSpan.FromSeconds(30);
 
@@ -39,40 +39,29 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
     {
         var status = restore.Status ?? new StoreRestoreStatus();
         if (status.Ended)
-            return new RestoreRun(status, Ask: null);
-        return status.Phase switch
-        {
-            null when restore.Spec.Confirm is not null && Labels.IsRestoredByVelero(restore.Metadata) => new RestoreRun(
-                Fail(
-                    status,
-                    "Velero brought this back with a confirmation that was given before. Nothing was done for it;"
-                        + " make another",
-                    now
-                ),
-                Ask: null
-            ),
-            _ when IsForAnother(restore, status, around.Cluster) => new RestoreRun(
-                Fail(
-                    status,
-                    $"StoreCluster {restore.Spec.Cluster} was made anew after this was confirmed. Nothing was"
-                        + " done for the new one; make another",
-                    now
-                ),
-                Ask: null
-            ),
-            StoreRestoreStatus.TakingSafetyBackup => Secure(restore, status, around, now),
-            StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining => new RestoreRun(
-                restore.Spec.Member is null
-                    ? Follow(restore, status, around.Cluster, now)
-                    : RepairRun.Follow(restore, status, around.Cluster, now),
-                Ask: null
-            ),
-            _ when restore.Spec.Member is not null => new RestoreRun(
-                RepairRun.Plan(restore, status, around, now),
-                Ask: null
-            ),
-            _ => new RestoreRun(Plan(restore, status, around, now), Ask: null),
-        };
+            return new RestoreRun(status);
+        if (StaleConfirmation(restore, status, around.Cluster) is { } stale)
+            return new RestoreRun(Fail(status, stale, now));
+        if (status.Phase == StoreRestoreStatus.TakingSafetyBackup)
+            return Secure(restore, status, around, now);
+        var isRepair = restore.Spec.Member is not null;
+        if (status.Phase is not (StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining))
+            return new(isRepair ? RepairRun.Plan(restore, status, around, now) : Plan(restore, status, around, now));
+        if (around.Cluster is not { Status: not null } cluster)
+            return new RestoreRun(Fail(status, $"StoreCluster {restore.Spec.Cluster} is gone", now));
+        return new(isRepair ? RepairRun.Follow(restore, status, cluster, now) : Follow(restore, status, cluster, now));
+    }
+
+    /// <summary>Null unless the confirmation was given for another cluster, or before a Velero restore.</summary>
+    static string? StaleConfirmation(StoreRestore restore, StoreRestoreStatus status, StoreCluster? cluster)
+    {
+        if (status.Phase is null && restore.Spec.Confirm is not null && Labels.IsRestoredByVelero(restore.Metadata))
+            return "Velero brought this back with a confirmation that was given before. Nothing was done for it;"
+                + " make another";
+        return IsForAnother(restore, status, cluster)
+            ? $"StoreCluster {restore.Spec.Cluster} was made anew after this was confirmed. Nothing was done for the"
+                + " new one; make another"
+            : null;
     }
 
     /// <summary>The words that confirm it while this epoch lasts.</summary>
@@ -171,7 +160,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
     static RestoreRun Secure(StoreRestore restore, StoreRestoreStatus status, RestoreContext around, DateTime now)
     {
         if (around.Cluster is null)
-            return new RestoreRun(Fail(status, $"StoreCluster {restore.Spec.Cluster} is gone", now), Ask: null);
+            return new RestoreRun(Fail(status, $"StoreCluster {restore.Spec.Cluster} is gone", now));
         // No time runs meanwhile. Else it would be given up, and the cluster taken back without it.
         if (around.Cluster.Spec.Suspend)
             return new RestoreRun(
@@ -182,8 +171,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
                     Message =
                         $"the safety backup is awaited: StoreCluster {restore.Spec.Cluster} is suspended; take"
                         + " spec.suspend away. Deleting this StoreRestore gives it up, and nothing is changed",
-                },
-                Ask: null
+                }
             );
         status = status with { StartedAt = status.StartedAt ?? now };
         var backup = new StoreBackup
@@ -204,14 +192,13 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
         {
             // Meanwhile an agent may have found that parts of the backups are gone.
             StoreBackupStatus.Succeeded when RestorePlan.Beyond(status.Source!, around) is { Message: var gone } =>
-                new RestoreRun(taken with { Message = $"nothing was changed yet: {gone}" }, Ask: null),
+                new RestoreRun(taken with { Message = $"nothing was changed yet: {gone}" }),
             StoreBackupStatus.Succeeded => new RestoreRun(
                 taken with
                 {
                     Phase = StoreRestoreStatus.Restoring,
                     Message = "the StoreCluster is about to be taken back",
-                },
-                Ask: null
+                }
             ),
             _ when isGivenUp && restore.Spec.SafetyBackup == StoreRestoreSpec.IfPossible => new RestoreRun(
                 taken with
@@ -220,8 +207,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
                     Message =
                         $"the safety backup failed ({run.Status.Message}), and the StoreCluster is about to be"
                         + " taken back without it",
-                },
-                Ask: null
+                }
             ),
             StoreBackupStatus.Failed => new RestoreRun(
                 Fail(
@@ -229,8 +215,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
                     $"the safety backup failed, and nothing was changed: {run.Status.Message}. Make another"
                         + " StoreRestore, with safetyBackup: None should it not matter what is there now",
                     now
-                ),
-                Ask: null
+                )
             ),
             _ => new RestoreRun(
                 taken with
@@ -247,12 +232,11 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
     static StoreRestoreStatus Follow(
         StoreRestore restore,
         StoreRestoreStatus status,
-        StoreCluster? cluster,
+        StoreCluster cluster,
         DateTime now
     )
     {
-        if (cluster?.Status is not { } seen)
-            return Fail(status, $"StoreCluster {restore.Spec.Cluster} is gone", now);
+        var seen = cluster.Status!;
         var ready = Conditions.Find(seen.Conditions, ConditionTypes.Ready);
         if (seen.Restoration?.Uid != restore.Metadata.Uid)
         {
@@ -316,11 +300,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask)
         if (Reasons.Of(ready) == Reason.RestoreFailed)
             return $"{ready!.Message}. To restore something else, delete this StoreRestore and make"
                 + $" another{Kept(status)}{GoBack(cluster)}";
-        if (cluster.Spec.Paused)
-            return $"StoreCluster {cluster.Metadata.Name} is paused; take spec.paused away";
-        if (cluster.Spec.Suspend)
-            return $"StoreCluster {cluster.Metadata.Name} is suspended; take spec.suspend away";
-        return ready?.Message ?? "the members of the former epoch are being stopped";
+        return RestorePlan.Stopped(cluster) ?? ready?.Message ?? "the members of the former epoch are being stopped";
     }
 
     /// <summary>Without any backup that can be restored, another StoreRestore would fail as well.</summary>

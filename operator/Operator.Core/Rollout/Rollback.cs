@@ -10,7 +10,8 @@ namespace Operator.Core;
 ///   2. the spec changes, the first member restarts from template a2 and does not serve in its time: "a2 failed" goes
 ///      to status;
 ///   3. from now on the stable spec's template is the wanted one, so the stuck member is of another and is restarted
-///      (RestartStuckPod), and so are those that had been updated before it (Roll); the templates of all others still are a1;
+///      (RestartStuckPod), and so are those that had been updated before it (Roll); the templates of all others still
+/// are a1;
 ///   4. the spec changes again: its template is not a2, so it is tried.
 /// </remarks>
 static class Rollback

@@ -1,8 +1,7 @@
 namespace Operator.Core;
 
-/// <summary>What a new version of the operator brings to clusters whose spec stayed as it was: another default image,
-/// or pods that are made otherwise. A few clusters take it up at a time, each when its windows are open, so that what
-/// is wrong with it shows on a few.</summary>
+/// <summary>Limits how many clusters adopt a new operator's default image or pod template at once, so that a faulty
+/// release affects only a few.</summary>
 /// <remarks>
 ///   1. a cluster settles on the operator's default image when it forms (status.journal.defaultImage);
 ///   2. another default comes with the chart. Every cluster keeps the image that it has, also for new members;

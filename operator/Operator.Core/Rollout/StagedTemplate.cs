@@ -2,8 +2,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>When a StatefulSet is given a template that needs a restart: when its pod is about to be restarted, and no
-/// sooner.</summary>
+/// <summary>Holds back a StatefulSet's new template until its pod is about to be restarted.</summary>
 /// <remarks>
 /// OnDelete spares pods that run. One that goes for any other reason comes back from the template that is there. Were
 /// all templates changed at once:
@@ -36,8 +35,9 @@ static class StagedTemplate
 
     /// <summary>Whether a StatefulSet keeps its template, and everything else that it was made with, until somebody
     /// restarts its pod (<see cref="Restart"/>).</summary>
-    /// <remarks>Not one whose ticket has to change: sealing cannot wait (<see cref="BootstrapMode"/>), and the ticket's flags
-    /// are in the template (<see cref="Sealing"/>). That is one member, which has just joined.</remarks>
+    /// <remarks>Not one whose mode has to change: that cannot wait (<see cref="BootstrapMode"/>), and the mode's
+    /// flags
+    /// are in the template (<see cref="Current"/>). That is one member, which has just joined.</remarks>
     public static bool IsAwaited(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
         member.Set is not null
         && !member.HasWantedTemplate
@@ -66,8 +66,8 @@ static class StagedTemplate
             : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.Set);
 
     /// <summary>A StatefulSet that is there. One that was made from what all served from last keeps that while its
-    /// ticket changes; any other template can only be made from the spec as it is now.</summary>
-    public static V1StatefulSet Sealing(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
+    /// mode changes; any other template can only be made from the spec as it is now.</summary>
+    public static V1StatefulSet Current(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
         BootstrapMode.Of(member.Set!) != mode
         && member.Held is { } held
         && held == EffectiveSpec.Former(diagnosis.View, member.Wanted)
@@ -95,7 +95,8 @@ static class StagedTemplate
             && others.All(other => !other.HasWantedTemplate || other is { Ready: true, Outdated: false });
     }
 
-    /// <summary>With what all served from last. A pod that does not start is <see cref="RestartRules.RestartStuckPod"/>'s; that
+    /// <summary>With what all served from last. A pod that does not start is
+    /// <see cref="RestartRules.RestartStuckPod"/>'s; that
     /// none is made shows after a while.</summary>
     static bool IsComingBack(Diagnosis diagnosis, MemberHealth member) =>
         member.Held is { } held

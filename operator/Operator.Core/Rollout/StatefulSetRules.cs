@@ -31,10 +31,10 @@ static class StatefulSetRules
             return null;
         var rendered = member.Set is null
             ? StagedTemplate.Again(diagnosis, member, mode)
-            : StagedTemplate.Sealing(diagnosis, member, mode);
+            : StagedTemplate.Current(diagnosis, member, mode);
         if (ChildObject.Keep(rendered, view.StatefulSets) is not { } apply)
             return null;
-        // Whoever has a pod keeps a template from which it can come back. Sealing cannot wait for that.
+        // Whoever has a pod keeps a template from which it can come back. A mode change cannot wait for that.
         return
             member is { Set: { } set, Pod: not null, HasWantedTemplate: false }
             && BootstrapMode.Of(set) == mode
@@ -43,19 +43,19 @@ static class StatefulSetRules
             : apply;
     }
 
-    /// <summary>The ticket for a member whose StatefulSet is not there: it was just added, or somebody deleted the
+    /// <summary>The mode for a member whose StatefulSet is not there: it was just added, or somebody deleted the
     /// StatefulSet.</summary>
     static BootstrapMode? InitialMode(ClusterView view, MemberHealth member) =>
         member.Listed switch
         {
             { Started: false } => BootstrapMode.Join(view.Membership!, view.Namespace),
-            { Started: true } => BootstrapMode.Sealed(member.Name, view.Namespace),
+            { Started: true } => BootstrapMode.Existing(member.Name, view.Namespace),
             // Nobody can read the member list: with its volume back, a member that we knew may be what the quorum
             // lacks.
             null
                 when view.Membership is null
                     && member.Claim is { } claim
-                    && VolumeIdentity.Of(claim) is not { IsRemoved: true } => BootstrapMode.Sealed(
+                    && VolumeIdentity.Of(claim) is not { IsRemoved: true } => BootstrapMode.Existing(
                 member.Name,
                 view.Namespace
             ),

@@ -12,6 +12,9 @@ static class UpdatePendingCondition
             ?.Reason;
         return outdated.Count == 0
             ? null
-            : new("True", reason ?? Reason.Updating, $"members with an outdated pod: {string.Join(", ", outdated)}");
+            : ConditionValue.True(
+                reason ?? Reason.Updating,
+                $"members with an outdated pod: {string.Join(", ", outdated)}"
+            );
     }
 }

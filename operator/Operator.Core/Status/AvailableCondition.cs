@@ -10,31 +10,31 @@ static class AvailableCondition
             && diagnosis.View.Pods.Any(pod => MemberAuth.IsRequired(pod.Spec))
             && AuthReadyCondition.Judge(diagnosis) is { } auth
         )
-            return new("False", auth.Reason, $"members reject clients until authentication is on: {auth.Message}");
+            return ConditionValue.False(
+                auth.Reason,
+                $"members reject clients until authentication is on: {auth.Message}"
+            );
         if (diagnosis.View.Membership is not null && ClientService.Outage(diagnosis.View) is { } outage)
-            return new ConditionValue("False", Reason.NoEndpoints, outage);
+            return ConditionValue.False(Reason.NoEndpoints, outage);
         if (diagnosis.View.Membership is not null)
-            return new ConditionValue(
-                "True",
+            return ConditionValue.True(
                 Reason.QuorumAvailable,
                 StorageCondition.Judge(diagnosis).Reason is Reason.NoSpace or Reason.MemoryFull
                     ? "reads are answered; writes are refused, see StorageHealthy"
                     : "a linearizable read was answered"
             );
         if (!diagnosis.View.Formed)
-            return new ConditionValue("False", Reason.Bootstrapping, "the cluster has not formed yet");
+            return ConditionValue.False(Reason.Bootstrapping, "the cluster has not formed yet");
         // Pods that the kubelet calls ready but that do not answer us: the fault may as well be ours or the network's.
         if (diagnosis.View.Reports.Count > 0)
             return Lost(diagnosis);
         if (diagnosis.Members.FirstOrDefault(member => member.Refusal is not null) is { } refusing)
-            return new ConditionValue(
-                "Unknown",
+            return ConditionValue.Unknown(
                 Reason.AccessDenied,
                 $"the members do not let the operator in, though they may serve clients: {refusing.Refusal}"
             );
         return diagnosis.Members.Any(member => member.Health.Reason == Reason.Unreachable)
-            ? new ConditionValue(
-                "Unknown",
+            ? ConditionValue.Unknown(
                 Reason.Unreachable,
                 "no member answers the operator, though Kubernetes calls their pods ready, and clients may be served: "
                     + "look for a NetworkPolicy that keeps it out, and see CertificatesReady"
@@ -45,8 +45,7 @@ static class AvailableCondition
     static ConditionValue Lost(Diagnosis diagnosis)
     {
         var (answer, members) = (diagnosis.View.Reports.Count, diagnosis.Members.Count);
-        return new(
-            "False",
+        return ConditionValue.False(
             Reason.NoQuorum,
             answer < MemberList.Quorum(members)
                 ? $"{answer} of {members} members answer, which is no quorum"

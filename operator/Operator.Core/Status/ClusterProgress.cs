@@ -31,16 +31,16 @@ static class ClusterProgress
         if (ready.Status != "True")
             yield return ready;
         if (error is not null)
-            yield return new("True", Reason.ObjectRejected, error);
+            yield return ConditionValue.True(Reason.ObjectRejected, error);
         foreach (var blocked in plan.Blocked.Where(blocked => blocked.Reason.Class != ReasonClass.Waiting))
-            yield return new("True", blocked.Reason, blocked.Message!);
+            yield return ConditionValue.True(blocked.Reason, blocked.Message!);
         // A learner fails its readiness probe for as long as it takes to copy the data.
         var unready = diagnosis.Members.Where(member =>
             member is not ({ Ready: true } or { Learner: true, Health.Reason: Reason.ReadinessFailed })
         );
         foreach (var member in ready.Status == "True" ? [] : unready)
-            yield return new("True", member.Health.Reason, member.Health.Message);
+            yield return ConditionValue.True(member.Health.Reason, member.Health.Message);
         if (plan.Step is { } step)
-            yield return new("True", Reason.Applying, step.Description);
+            yield return ConditionValue.True(Reason.Applying, step.Description);
     }
 }

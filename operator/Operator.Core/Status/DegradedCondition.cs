@@ -10,7 +10,7 @@ static class DegradedCondition
         if (view.Spec.Suspend)
             return null;
         if (diagnosis.Members.FirstOrDefault(member => member.Health.State == MemberState.Failed) is { } failed)
-            return new("True", failed.Health.Reason, failed.Health.Message);
+            return ConditionValue.True(failed.Health.Reason, failed.Health.Message);
         if (!view.Formed)
             return null;
         if (view.Membership is null)
@@ -27,13 +27,13 @@ static class DegradedCondition
             ) is
             { } down
         )
-            return new("True", down.Health.Reason, $"{tolerance}; {down.Health.Message}");
+            return ConditionValue.True(down.Health.Reason, $"{tolerance}; {down.Health.Message}");
         // A lost member is removed before its replacement is ready.
         return
             ready < view.Spec.Replicas
             && Conditions.Find(view.Status.Conditions, ConditionTypes.Degraded) is not null
             && view.Status.RemovedMembers is [{ Reason: not Reason.ScaledDown } removed, ..]
-            ? new("True", removed.Reason, $"{tolerance}; {removed.Name} was removed: {removed.Message}")
+            ? ConditionValue.True(removed.Reason, $"{tolerance}; {removed.Name} was removed: {removed.Message}")
             : null;
     }
 }

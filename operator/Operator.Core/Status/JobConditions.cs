@@ -64,7 +64,7 @@ public static class JobConditions
         DateTime now
     )
     {
-        var value = new ConditionValue("True", reason, message ?? "");
+        var value = ConditionValue.True(reason, message ?? "");
         V1Condition[] conditions = reason switch
         {
             Reason.Succeeded => [Conditions.Set(before, Complete, value, generation, now)],

@@ -14,11 +14,14 @@ static class ReadyCondition
         if (view.Cluster.Metadata.DeletionTimestamp is not null)
             return Not(Reason.Deleting, "the StoreCluster is being deleted");
         if (view.Spec.Suspend && SuspendRules.IsComplete(diagnosis))
-            return new("True", Reason.Suspended, SuspendRules.Words(diagnosis));
+            return ConditionValue.True(Reason.Suspended, SuspendRules.Words(diagnosis));
         if (view.Spec is { Suspend: true, Paused: false })
             return Not(Reason.Suspending, SuspendRules.Words(diagnosis));
         if (view is { Spec.Paused: true, Status.ClusterToken: null })
-            return new("True", Reason.Paused, "spec.paused is set; the cluster bootstraps when it is set to false");
+            return ConditionValue.True(
+                Reason.Paused,
+                "spec.paused is set; the cluster bootstraps when it is set to false"
+            );
         return Fault(diagnosis, plan)
             ?? (
                 !view.Formed ? Bootstrap(diagnosis)
@@ -28,7 +31,7 @@ static class ReadyCondition
             );
     }
 
-    static ConditionValue Not(Reason reason, string message) => new("False", reason, message);
+    static ConditionValue Not(Reason reason, string message) => ConditionValue.False(reason, message);
 
     static ConditionValue? Fault(Diagnosis diagnosis, Plan plan)
     {
@@ -97,7 +100,7 @@ static class ReadyCondition
             return Not(Reason.MemberNotReady, $"{count}; {unready.Health.Message}");
         return StorageCondition.Judge(diagnosis) is { Status: "False" } storage
             ? storage
-            : new("True", Reason.Paused, $"{count}; {plan.Halt?.Message ?? "spec.paused is set"}");
+            : ConditionValue.True(Reason.Paused, $"{count}; {plan.Halt?.Message ?? "spec.paused is set"}");
     }
 
     static ConditionValue? Membership(Diagnosis diagnosis, Plan plan)
@@ -126,7 +129,7 @@ static class ReadyCondition
             return Not(Reason.Replacing, $"{requested.Name} will be replaced on request");
         // A deployment must not wait for days until an update is allowed. UpdatePending reports it.
         if (plan.Blocked.FirstOrDefault(IsDeferred) is { } deferred)
-            return new("True", deferred.Reason, $"{Count(diagnosis)}; {deferred.Message}");
+            return ConditionValue.True(deferred.Reason, $"{Count(diagnosis)}; {deferred.Message}");
         if (VolumeRules.OfFormerClass(diagnosis).FirstOrDefault() is { } former)
             return Not(
                 Reason.Replacing,
@@ -138,7 +141,7 @@ static class ReadyCondition
             return auth with { Status = "False" };
         return EffectiveSpec.IsRolledBack(view)
             ? Not(Reason.RolledBack, $"{view.Status.Update!.Message}; rolled back until the spec changes")
-            : new("True", Reason.MembersReady, Count(diagnosis) + Colocation(diagnosis));
+            : ConditionValue.True(Reason.MembersReady, Count(diagnosis) + Colocation(diagnosis));
     }
 
     static bool IsDeferred(BlockedStatus blocked) =>

@@ -61,8 +61,8 @@ public static class StatusReport
 
     static ConditionValue Available(Diagnosis diagnosis) =>
         diagnosis.View is { Spec.Suspend: true, Membership: null }
-            ? new("False", Reason.Suspended, "spec.suspend is set")
-        : QuorumLoss.Describe(diagnosis) is { } lost ? new("False", Reason.QuorumLost, lost)
+            ? ConditionValue.False(Reason.Suspended, "spec.suspend is set")
+        : QuorumLoss.Describe(diagnosis) is { } lost ? ConditionValue.False(Reason.QuorumLost, lost)
         : AvailableCondition.Judge(diagnosis);
 
     static string Phase(Diagnosis diagnosis, ConditionValue ready, V1Condition? progress) =>

@@ -1,6 +1,6 @@
 namespace Operator.Core;
 
-/// <summary>Volumes with this cluster's name that no member uses: nothing that is kept is hidden.</summary>
+/// <summary>Builds status.keptVolumes: the cluster's PVCs that no member uses.</summary>
 static class RetainedVolumes
 {
     /// <summary>Anybody who may make volume claims could have a status grow with them.</summary>

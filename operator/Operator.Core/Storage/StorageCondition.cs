@@ -47,14 +47,13 @@ static class StorageCondition
             diagnosis.Members.FirstOrDefault(member => member.Health.Reason is Reason.DiskLost or Reason.DiskDamaged) is
             { } lost
         )
-            return new ConditionValue("False", lost.Health.Reason, lost.Health.Message);
+            return ConditionValue.False(lost.Health.Reason, lost.Health.Message);
         if (diagnosis.Members.Select(ClaimState.LostWithPod).FirstOrDefault(why => why is not null) is { } deleted)
-            return new ConditionValue("False", Reason.VolumeDeleting, $"{deleted}. {KeepData(diagnosis)}");
+            return ConditionValue.False(Reason.VolumeDeleting, $"{deleted}. {KeepData(diagnosis)}");
         if (Raised(diagnosis, Reason.Corrupt) is not null)
-            return new ConditionValue("False", Reason.Corrupt, Corrupt(diagnosis));
+            return ConditionValue.False(Reason.Corrupt, Corrupt(diagnosis));
         if (Raised(diagnosis, Reason.NoSpace) is { } full)
-            return new ConditionValue(
-                "False",
+            return ConditionValue.False(
                 Reason.NoSpace,
                 IsWithinQuota(diagnosis.View.Reports[full])
                     ? "a volume is full, so writes are rejected. Raise spec.storage.size, or delete keys and compact."
@@ -63,15 +62,14 @@ static class StorageCondition
                         + $" {MakeRoom(diagnosis.View, full)}"
             );
         if (diagnosis.Members.FirstOrDefault(member => member.Report is { MemoryFull: true }) is { } crowded)
-            return new ConditionValue(
-                "False",
+            return ConditionValue.False(
                 Reason.MemoryFull,
                 $"keys, revisions and leases fill the memory of {crowded.Name}, so writes that add to them are"
                     + " rejected. Raise spec.resources.limits.memory, or delete keys and compact"
             );
         return diagnosis.View.Reports.Count == 0
-            ? new ConditionValue("Unknown", Reason.NotObserved, "no member answers")
-            : new ConditionValue("True", Reason.Healthy, "no member has an alarm");
+            ? ConditionValue.Unknown(Reason.NotObserved, "no member answers")
+            : ConditionValue.True(Reason.Healthy, "no member has an alarm");
     }
 
     /// <summary>Every member tells of the alarms of all, so the one that tells need not be the one that

@@ -2,8 +2,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>The authority of one side, in its Secret, with its successor or its predecessor while it is being
-/// replaced.</summary>
+/// <summary>The CA of one side as its Secret stores it, with its successor or predecessor during a rotation.</summary>
 /// <remarks>
 /// A rotation, as the Secret <c>orders-client-ca</c> sees it (<see cref="CARotation"/>):
 /// <code>

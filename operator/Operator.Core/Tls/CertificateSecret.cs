@@ -36,20 +36,14 @@ public static class CertificateSecret
                 [AuthorityEntry] = bundle,
             }
         );
-        secret.Metadata.Annotations ??= new Dictionary<string, string>();
-        secret.Metadata.Annotations[Annotations.Changed] = now.ToString(
-            "yyyy-MM-ddTHH:mm:ssZ",
-            CultureInfo.InvariantCulture
-        );
+        secret.SetAnnotation(Annotations.Changed, now.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture));
         return secret;
     }
 
     /// <summary>When the operator wrote it last; null when it does not say.</summary>
     public static DateTime? ChangedAt(V1Secret secret) =>
-        secret.Metadata.Annotations is { } annotations
-        && annotations.TryGetValue(Annotations.Changed, out var text)
-        && DateTime.TryParse(
-            text,
+        DateTime.TryParse(
+            secret.GetAnnotation(Annotations.Changed),
             CultureInfo.InvariantCulture,
             DateTimeStyles.AdjustToUniversal | DateTimeStyles.AssumeUniversal,
             out var at

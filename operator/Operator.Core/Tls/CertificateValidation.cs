@@ -7,8 +7,7 @@ using Store.Tls;
 
 namespace Operator.Core;
 
-/// <summary>What is wrong with a Secret of certificates that the operator has not made: told as the store would see it,
-/// before a member has to find out.</summary>
+/// <summary>Validates a Secret from another issuer as the store would, before a member is restarted with it.</summary>
 static class CertificateValidation
 {
     static readonly string[] Entries =

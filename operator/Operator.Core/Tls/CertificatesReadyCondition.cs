@@ -7,24 +7,19 @@ static class CertificatesReadyCondition
     {
         var view = diagnosis.View;
         if (view.Tls.SecretsError is { } refused)
-            return new ConditionValue("Unknown", Reason.SecretsUnreadable, refused);
+            return ConditionValue.Unknown(Reason.SecretsUnreadable, refused);
         foreach (var side in TlsSides.All)
         {
             if (CertificateRules.Flaw(diagnosis, side) is { } wrong)
-                return new ConditionValue("False", wrong.Reason, wrong.Message);
+                return ConditionValue.False(wrong.Reason, wrong.Message);
         }
 
         foreach (var wanted in TlsSides.All.SelectMany(side => DesiredCertificate.Of(diagnosis, side)))
         {
             if (CertificateSecret.Leaf(view.Secret(wanted.Secret)) is not { } leaf)
-                return new ConditionValue(
-                    "False",
-                    Reason.CertificatePending,
-                    $"certificate {wanted.Secret} is being issued"
-                );
+                return ConditionValue.False(Reason.CertificatePending, $"certificate {wanted.Secret} is being issued");
             if (leaf.NotAfter <= view.ObservedAt)
-                return new ConditionValue(
-                    "False",
+                return ConditionValue.False(
                     Reason.CertificateExpired,
                     $"certificate {wanted.Secret} expired at {leaf.NotAfter:u}"
                 );
@@ -33,10 +28,9 @@ static class CertificatesReadyCondition
         foreach (var side in TlsSides.All)
         {
             if (view.Status.Rotation(side) is { Phase: RotationStatus.WaitingForClients } waiting)
-                return new ConditionValue("True", Reason.CARotationPending, ClientOverlap.Instructions(view, waiting));
+                return ConditionValue.True(Reason.CARotationPending, ClientOverlap.Instructions(view, waiting));
             if (view.Status.Rotation(side) is { } rotation)
-                return new ConditionValue(
-                    "True",
+                return ConditionValue.True(
                     Reason.CARotating,
                     $"the {side.Word()} CA is being rotated ({rotation.Phase}): {rotation.Reason}"
                 );
@@ -46,8 +40,7 @@ static class CertificatesReadyCondition
                 ) is
                 { } loading
             )
-                return new ConditionValue(
-                    "True",
+                return ConditionValue.True(
                     Reason.CertificateNotLoaded,
                     $"{loading.Name} has not loaded its current {side.Word()} certificate"
                 );
@@ -55,7 +48,7 @@ static class CertificatesReadyCondition
 
         var leftOut = diagnosis.Members.Select(member => CertificateNames.LeftOut(view, member.Name));
         if (leftOut.OfType<string>().FirstOrDefault() is { } name)
-            return new ConditionValue("True", Reason.CertificateNameDenied, name);
-        return new ConditionValue("True", Reason.CertificatesIssued, "all certificates are valid");
+            return ConditionValue.True(Reason.CertificateNameDenied, name);
+        return ConditionValue.True(Reason.CertificatesIssued, "all certificates are valid");
     }
 }

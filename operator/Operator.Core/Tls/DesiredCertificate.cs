@@ -1,6 +1,6 @@
 namespace Operator.Core;
 
-/// <summary>A certificate that a side needs, where it is not given.</summary>
+/// <summary>A certificate that the operator or cert-manager has to issue.</summary>
 /// <param name="Secret">Name of the Secret that holds it.</param>
 /// <param name="CommonName">Of a client it is the user, where users are known by their certificate.</param>
 /// <param name="Names">DNS names and addresses; none for who only dials.</param>

@@ -5,7 +5,7 @@ namespace Operator.Core;
 /// <param name="AcceptsNext">Whether it took a certificate that the next authority had signed.</param>
 public sealed record Handshake(string? Serial, bool AcceptsNext);
 
-/// <summary>A handshake that would tell something that is not known.</summary>
+/// <summary>A TLS handshake that the operator needs, to learn what a member presents or trusts.</summary>
 /// <param name="ByNext">With a certificate of the next authority; else with one of the authority in use.</param>
 public sealed record HandshakeRequest(MemberName Member, TlsSide Side, bool ByNext)
 {

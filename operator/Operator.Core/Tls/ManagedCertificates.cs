@@ -105,9 +105,7 @@ public static class ManagedCertificates
 
     /// <summary>Whether cert-manager keeps this Secret for the Certificate of that name.</summary>
     internal static bool IsOf(V1Secret secret, string certificate) =>
-        secret.Metadata.Annotations is { } annotations
-        && annotations.TryGetValue(NameAnnotation, out var name)
-        && name == certificate;
+        secret.GetAnnotation(NameAnnotation) == certificate;
 
     public static ManagedCertificate Build(StoreCluster cluster, DesiredCertificate wanted)
     {

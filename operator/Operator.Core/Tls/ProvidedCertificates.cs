@@ -2,8 +2,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>Certificates of Secrets that somebody else keeps (issuer.provided): they are looked at, and what is wrong
-/// with them is said.</summary>
+/// <summary>Validates the certificates that the user provides through issuer.provided.</summary>
 public static class ProvidedCertificates
 {
     /// <summary>Names of the Secrets that have to be read.</summary>

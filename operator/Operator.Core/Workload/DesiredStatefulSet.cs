@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Operator.Core;
 
-/// <summary>A member's StatefulSet as it ought to be now, given the one that is there.</summary>
+/// <summary>Renders a member's StatefulSet from the <see cref="EffectiveSpec"/>.</summary>
 static class DesiredStatefulSet
 {
     public static V1StatefulSet Member(ClusterView view, MemberName name, BootstrapMode mode, V1StatefulSet? set)
@@ -36,12 +36,12 @@ static class DesiredStatefulSet
         );
     }
 
-    /// <summary>The ticket of a member that has a StatefulSet: it only ever moves towards sealed.</summary>
+    /// <summary>The mode of a member that has a StatefulSet: it only ever moves towards existing.</summary>
     public static BootstrapMode BootstrapModeOf(ClusterView view, MemberHealth member)
     {
         var held = member.Set is null ? null : BootstrapMode.Of(member.Set);
         return held is { Kind: BootstrapKind.Join } && member.Listed is not { Started: true }
             ? held
-            : BootstrapMode.Sealed(member.Name, view.Namespace);
+            : BootstrapMode.Existing(member.Name, view.Namespace);
     }
 }

@@ -66,7 +66,7 @@ public static class MemberStatefulSet
                     Replicas = 1,
                     ServiceName = Names.PeerService(cluster.Metadata.Name),
                     PodManagementPolicy = "Parallel",
-                    // The operator deletes the pod when its turn comes: then sealing a ticket or changing a label
+                    // The operator deletes the pod when its turn comes: then changing the mode or changing a label
                     // restarts nothing.
                     UpdateStrategy = new V1StatefulSetUpdateStrategy { Type = "OnDelete" },
                     RevisionHistoryLimit = 2,
@@ -78,7 +78,7 @@ public static class MemberStatefulSet
                     {
                         Metadata = new V1ObjectMeta
                         {
-                            Labels = UserLabels.Under(new Dictionary<string, string>(labels), added?.Labels),
+                            Labels = UserLabels.Under(labels, added?.Labels),
                             Annotations = UserLabels.Under(podAnnotations, added?.Annotations),
                         },
                         Spec = pod,
@@ -104,7 +104,7 @@ public static class MemberStatefulSet
         var metadata = new V1ObjectMeta
         {
             Labels = UserLabels.Of(added?.Labels),
-            Annotations = UserLabels.Under(new(pod.Annotations), added?.Annotations),
+            Annotations = UserLabels.Under(pod.Annotations, added?.Annotations),
         };
         // The external address differs by member, but all members restart when they get or lose one.
         if (spec.Services.Members is not null)
@@ -228,52 +228,34 @@ public static class MemberStatefulSet
         MemberName member,
         string clusterToken,
         V1StatefulSet? made
-    ) =>
-        new()
+    )
+    {
+        var (storage, existing) = (cluster.Spec.Storage, made?.Spec.VolumeClaimTemplates is [var only] ? only : null);
+        var identity = VolumeIdentity.Of(cluster, clusterToken).ToAnnotations().Where(entry => entry.Value is not null);
+        // An equal size keeps the spec's notation, because another one would change the fingerprint.
+        var (wanted, held) = (storage.Size.ToResourceQuantity(), existing?.Spec.Resources.Requests["storage"]);
+        var size = held is null || held.ToDecimal() == wanted.ToDecimal() ? wanted : held;
+        return new()
         {
             ApiVersion = "v1",
             Kind = "PersistentVolumeClaim",
-            Metadata = made?.Spec.VolumeClaimTemplates is [{ Metadata: { } there }]
-                ? new V1ObjectMeta
-                {
-                    Name = "data",
-                    Labels = there.Labels,
-                    Annotations = there.Annotations,
-                }
-                : new V1ObjectMeta
-                {
-                    Name = "data",
-                    Labels = Labels.OfClaim(member),
-                    Annotations = VolumeIdentity
-                        .Of(cluster, clusterToken)
-                        .ToAnnotations()
-                        .Where(annotation => annotation.Value is not null)
-                        .ToDictionary(annotation => annotation.Key, annotation => annotation.Value!),
-                },
+            Metadata = new V1ObjectMeta
+            {
+                Name = "data",
+                Labels = existing is null ? Labels.OfClaim(member) : existing.Metadata.Labels,
+                Annotations = existing is null
+                    ? identity.ToDictionary(entry => entry.Key, entry => entry.Value!)
+                    : existing.Metadata.Annotations,
+            },
             Spec = new V1PersistentVolumeClaimSpec
             {
                 AccessModes = ["ReadWriteOnce"],
-                StorageClassName = made?.Spec.VolumeClaimTemplates is [{ Spec: { } claim }]
-                    ? claim.StorageClassName
-                    : cluster.Spec.Storage.StorageClassName,
-                VolumeAttributesClassName = made?.Spec.VolumeClaimTemplates is [{ Spec: { } existing }]
-                    ? existing.VolumeAttributesClassName
-                    : cluster.Spec.Storage.VolumeAttributesClassName,
-                Resources = new V1VolumeResourceRequirements
-                {
-                    Requests = new Dictionary<string, ResourceQuantity>
-                    {
-                        ["storage"] = SizeOf(cluster.Spec.Storage.Size.ToResourceQuantity(), made),
-                    },
-                },
+                StorageClassName = existing is null ? storage.StorageClassName : existing.Spec.StorageClassName,
+                VolumeAttributesClassName = existing is null
+                    ? storage.VolumeAttributesClassName
+                    : existing.Spec.VolumeAttributesClassName,
+                Resources = new() { Requests = new Dictionary<string, ResourceQuantity> { ["storage"] = size } },
             },
         };
-
-    /// <summary>In the spec's words where it is the same size: other words would make another fingerprint.</summary>
-    static ResourceQuantity SizeOf(ResourceQuantity wanted, V1StatefulSet? made) =>
-        made?.Spec.VolumeClaimTemplates is [{ Spec: { } claim }]
-        && claim.Resources.Requests["storage"] is { } held
-        && held.ToDecimal() != wanted.ToDecimal()
-            ? held
-            : wanted;
+    }
 }

@@ -94,7 +94,7 @@ public sealed class SpecValidationTests
         var member = new MemberName("orders", 1);
         var cluster = Read(spec);
         return MemberStatefulSet
-            .Build(Planner.Features, cluster, member, BootstrapMode.Sealed(member, "shop"), "token", "store:1")
+            .Build(Planner.Features, cluster, member, BootstrapMode.Existing(member, "shop"), "token", "store:1")
             .Spec.Template.Metadata.Annotations[Annotations.Render];
     }
 

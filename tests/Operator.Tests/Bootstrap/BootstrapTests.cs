@@ -103,7 +103,7 @@ public sealed class BootstrapTests
             new World().Formed(1).Member(1, seed => seed.BootstrapMode = BootstrapKind.Form).Plan()
         );
         Assert.Contains("--initial-cluster-state=existing", set.Spec.Template.Spec.Containers[0].Args);
-        Assert.Equal("sealed", set.Metadata.Annotations[Annotations.BootstrapMode]);
+        Assert.Equal("existing", set.Metadata.Annotations[Annotations.BootstrapMode]);
     }
 
     [Fact]

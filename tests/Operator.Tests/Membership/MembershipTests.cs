@@ -345,7 +345,10 @@ public sealed class MembershipTests
             .Member(2, member => (member.HasSet, member.HasPod, member.Answers) = (false, false, false))
             .Plan();
         var set = Assert.IsType<V1StatefulSet>(Assert.IsType<Step.Apply>(plan.Step).Object);
-        Assert.Equal(("orders-2", "sealed"), (set.Metadata.Name, set.Metadata.Annotations[Annotations.BootstrapMode]));
+        Assert.Equal(
+            ("orders-2", "existing"),
+            (set.Metadata.Name, set.Metadata.Annotations[Annotations.BootstrapMode])
+        );
     }
 
     static World Grown(int members, int wanted) =>
@@ -365,7 +368,7 @@ public sealed class MembershipTests
     static Action<MemberBuilder> Learner(bool starting = false) =>
         learner =>
         {
-            (learner.IsLearner, learner.BootstrapMode) = (true, starting ? BootstrapKind.Join : BootstrapKind.Sealed);
+            (learner.IsLearner, learner.BootstrapMode) = (true, starting ? BootstrapKind.Join : BootstrapKind.Existing);
             if (!starting)
                 return;
             learner.Starting();

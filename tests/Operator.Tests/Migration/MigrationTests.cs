@@ -42,7 +42,7 @@ public sealed class MigrationTests
         var copy = Assert.Single(pod.InitContainers);
         Assert.Equal(["/app/store", "migrate"], copy.Command);
         Assert.Contains($"--from={Etcd}", copy.Args);
-        Assert.Null(Pod(BootstrapMode.Sealed(Seed, World.Namespace)).InitContainers);
+        Assert.Null(Pod(BootstrapMode.Existing(Seed, World.Namespace)).InitContainers);
         Assert.Null(Pod(new BootstrapMode(BootstrapKind.Join, "orders-1=http://a,orders-2=http://b")).InitContainers);
     }
 

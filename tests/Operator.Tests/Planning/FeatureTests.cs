@@ -36,7 +36,7 @@ public sealed class FeatureTests
         var diagnosis = Planner.Diagnose(Enabled(Serving()));
         Assert.All(diagnosis.Members, member => Assert.True(member.Outdated));
         var name = diagnosis.Members[0].Name;
-        var set = DesiredStatefulSet.Member(diagnosis.View, name, BootstrapMode.Sealed(name, "shop"), set: null);
+        var set = DesiredStatefulSet.Member(diagnosis.View, name, BootstrapMode.Existing(name, "shop"), set: null);
         Assert.Contains("--enable-pprof", set.Spec.Template.Spec.Containers[0].Args);
     }
 

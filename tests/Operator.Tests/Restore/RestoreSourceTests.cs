@@ -148,7 +148,7 @@ public sealed class RestoreSourceTests
 
     [Fact]
     public void A_cluster_whose_status_was_lost_and_that_has_formed_needs_its_StoreBackup_no_more() =>
-        Assert.IsType<MintToken>(Seed(BootstrapKind.Sealed).Step);
+        Assert.IsType<MintToken>(Seed(BootstrapKind.Existing).Step);
 
     /// <summary>Of a cluster with one member that does not answer, whose status and StoreBackup are gone.</summary>
     static Plan Seed(BootstrapKind ticket)

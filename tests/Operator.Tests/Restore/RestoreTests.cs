@@ -27,7 +27,7 @@ public sealed class RestoreTests
     {
         var (form, later) = (
             Set(BootstrapMode.Form(Seed, World.Namespace)),
-            Set(BootstrapMode.Sealed(Seed, World.Namespace))
+            Set(BootstrapMode.Existing(Seed, World.Namespace))
         );
         Assert.Null(later.Spec.Template.Spec.InitContainers);
         Assert.DoesNotContain(later.Spec.Template.Spec.Volumes, volume =>

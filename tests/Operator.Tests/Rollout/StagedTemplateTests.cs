@@ -176,7 +176,7 @@ public sealed class StagedTemplateTests
             .Member(3, member => (member.BootstrapMode, member.IsLearner) = (BootstrapKind.Join, true));
         var set = Assert.IsType<V1StatefulSet>(Assert.IsType<Step.Apply>(world.Plan().Step).Object);
         Assert.Equal(
-            ("orders-3", "sealed", World.Image),
+            ("orders-3", "existing", World.Image),
             (
                 set.Metadata.Name,
                 set.Metadata.Annotations[Annotations.BootstrapMode],

@@ -131,7 +131,7 @@ public sealed class ProvidedCertificatesTests
             Planner.Features,
             cluster,
             new MemberName("orders", 1),
-            BootstrapMode.Sealed(new MemberName("orders", 1), "shop"),
+            BootstrapMode.Existing(new MemberName("orders", 1), "shop"),
             "token",
             World.Image
         );

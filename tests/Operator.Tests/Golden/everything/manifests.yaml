@@ -128,12 +128,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/ticket: form
+    storecluster.io/bootstrap-mode: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: acf6d83bd2567c79
-    storecluster.io/checksum: cd83bbaa3f7165e6
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render team
+    storecluster.io/applied: "34acace0ee2057a7"
+    storecluster.io/checksum: "122f5f54871d8624"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -383,12 +383,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/ticket: join
+    storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket team
-    storecluster.io/applied: "31547edb4196b151"
-    storecluster.io/checksum: "8c69e7ee4cf682df"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render team
+    storecluster.io/applied: d349e2798e24377b
+    storecluster.io/checksum: "72ac0206e3b1c1fe"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders

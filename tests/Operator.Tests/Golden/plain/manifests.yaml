@@ -101,12 +101,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/ticket: form
+    storecluster.io/bootstrap-mode: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "4477dc083d045857"
-    storecluster.io/checksum: "720c734b0533c1b3"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
+    storecluster.io/applied: "481496a910dbfd65"
+    storecluster.io/checksum: d4db137d9c2f462a
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -311,12 +311,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/ticket: join
+    storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "99bf34621b275481"
-    storecluster.io/checksum: "8af9f4fb5093f81e"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
+    storecluster.io/applied: c129b48d0e6b0713
+    storecluster.io/checksum: "99a3621571d674b2"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders

@@ -101,12 +101,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/ticket: form
+    storecluster.io/bootstrap-mode: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "3aa591feaf47b54d"
-    storecluster.io/checksum: "34dc26505c1b2ffe"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
+    storecluster.io/applied: b8eaaf5a6658d767
+    storecluster.io/checksum: "808b68100dbf5b38"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -310,12 +310,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/ticket: join
+    storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "112b4b2e5927bf61"
-    storecluster.io/checksum: "82ac02d8a886c84a"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
+    storecluster.io/applied: "04fb226e2086a27f"
+    storecluster.io/checksum: "44ffd2962328c776"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders

@@ -101,12 +101,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/ticket: form
+    storecluster.io/bootstrap-mode: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: ccd61d9ea7cd7ffa
-    storecluster.io/checksum: bd75dc5e41a10075
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
+    storecluster.io/applied: "2e08cc82f9284660"
+    storecluster.io/checksum: d2d7822e9088b7b5
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -311,12 +311,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/ticket: join
+    storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "8ff0848cfd0e92ea"
-    storecluster.io/checksum: "1238cbbf28a2ae37"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
+    storecluster.io/applied: "62ec3869fdedc5f4"
+    storecluster.io/checksum: "61dc5c8c00b9d8f7"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders

@@ -101,12 +101,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/ticket: form
+    storecluster.io/bootstrap-mode: form
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "477b62d3216c9f37"
-    storecluster.io/checksum: "3d9843fd4b02e7a8"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
+    storecluster.io/applied: a2dde09b47b2e579
+    storecluster.io/checksum: "5ff728e0db24056a"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -312,12 +312,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/ticket: join
+    storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render storecluster.io/ticket
-    storecluster.io/applied: "006d13e24cd54ef3"
-    storecluster.io/checksum: "6b73d618d362103a"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
+    storecluster.io/applied: "32dc087e0a317651"
+    storecluster.io/checksum: eae8bd98c232af5d
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
