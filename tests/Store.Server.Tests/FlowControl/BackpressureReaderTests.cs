@@ -53,7 +53,7 @@ public sealed class BackpressureReaderTests : IDisposable
     [Fact]
     public async Task Thousands_of_requests_that_begin_and_never_come_end_their_connection()
     {
-        for (var begun = 0; begun <= BackpressureReader.ArrivingMax + 1000; begun++)
+        for (var begun = 0; begun <= BackpressureReader.PartialRequestsMax + 1000; begun++)
             _ = new ClientConnection.PartialRequest(client);
         await pipe.Writer.WriteAsync(Requests(10), TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<ConnectionAbortedException>(async () =>

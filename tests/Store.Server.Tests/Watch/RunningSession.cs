@@ -27,14 +27,14 @@ sealed class RunningSession : IAsyncDisposable
     readonly Task running;
 
     /// <param name="memory">The default has no bound.</param>
-    /// <param name="room">Nor has this.</param>
+    /// <param name="account">Nor has this.</param>
     public RunningSession(
         WatchFeed feed,
         TimeProvider? time = null,
         TimeSpan? progressInterval = null,
         ClientLimiter memory = default,
         SendTimeout? sendTimeout = null,
-        WatchMemoryLimit? room = null
+        ConnectionMemory? account = null
     )
     {
         var output = new WatchOutput(
@@ -53,7 +53,7 @@ sealed class RunningSession : IAsyncDisposable
             WatchLimits.Default
         )
         {
-            Room = room ?? new(account: null),
+            Memory = account,
         };
         running = Task.Run(() => session.RunAsync(ended.Token));
     }

@@ -111,7 +111,7 @@ public sealed class WatchSessionTests
         var client = new Client("one");
         // Watchers get half of seven eighths.
         using var account = new ConnectionMemory(new(19 * KeyBytes), () => client, _ => { });
-        await using (var session = new RunningSession(history.Feed, room: new(account)))
+        await using (var session = new RunningSession(history.Feed, account: account))
         {
             await session.CreateAsync("a");
             await session.NextAsync();

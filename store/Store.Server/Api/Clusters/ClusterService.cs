@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Google.Protobuf.Collections;
+using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
@@ -7,17 +7,14 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>etcdserverpb.Cluster. What may change when is decided by the replica; here requests become
-/// changes and views become answers.</summary>
+/// <summary>etcdserverpb.Cluster. The replica decides which membership changes are allowed.</summary>
 sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityCheck peers)
 {
     public async ValueTask<RpcResult> ListAsync(MemberListRequest request, RpcCall call)
     {
         if (request.Linearizable && await loop.ReadIndexAsync(call) is not StoreError.None and var error)
             return error;
-        var response = new MemberListResponse { Header = Header() };
-        AddMembers(response.Members);
-        return RpcResult.Of(response);
+        return RpcResult.Of(new MemberListResponse { Header = Header(), Members = { Members } });
     }
 
     public async ValueTask<RpcResult> AddAsync(MemberAddRequest request, RpcCall call)
@@ -30,27 +27,19 @@ sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityChe
             IsLearner = request.IsLearner,
             PeerURLs = { MemberUrls.Normalize(request.PeerURLs) },
         };
-        var error = await ChangeAsync(
-            request.IsLearner ? ConfigChangeKind.AddLearner : ConfigChangeKind.AddVoter,
-            member,
-            call
-        );
-        if (error != StoreError.None)
-            return error;
-        var response = new MemberAddResponse { Header = Header(), Member = member };
-        AddMembers(response.Members);
-        return RpcResult.Of(response);
+        var kind = request.IsLearner ? ConfigChangeKind.AddLearner : ConfigChangeKind.AddVoter;
+        return await ChangeAsync(kind, member, call, () => new MemberAddResponse
+            {
+                Header = Header(),
+                Member = member,
+                Members = { Members },
+            });
     }
 
-    public async ValueTask<RpcResult> RemoveAsync(MemberRemoveRequest request, RpcCall call)
-    {
-        var error = await ChangeAsync(ConfigChangeKind.Remove, new() { ID = request.ID }, call);
-        if (error != StoreError.None)
-            return error;
-        var response = new MemberRemoveResponse { Header = Header() };
-        AddMembers(response.Members);
-        return RpcResult.Of(response);
-    }
+    public ValueTask<RpcResult> RemoveAsync(MemberRemoveRequest request, RpcCall call) =>
+        ChangeAsync(ConfigChangeKind.Remove, new() { ID = request.ID }, call, () =>
+            new MemberRemoveResponse { Header = Header(), Members = { Members } }
+        );
 
     public async ValueTask<RpcResult> UpdateAsync(MemberUpdateRequest request, RpcCall call)
     {
@@ -62,38 +51,34 @@ sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityChe
         var member = MemberResponses.Of(old);
         member.PeerURLs.Clear();
         member.PeerURLs.Add(MemberUrls.Normalize(request.PeerURLs));
-        var error = await ChangeAsync(ConfigChangeKind.Update, member, call);
-        if (error != StoreError.None)
-            return error;
-        var response = new MemberUpdateResponse { Header = Header() };
-        AddMembers(response.Members);
-        return RpcResult.Of(response);
+        return await ChangeAsync(ConfigChangeKind.Update, member, call, () =>
+            new MemberUpdateResponse { Header = Header(), Members = { Members } }
+        );
     }
 
     public async ValueTask<RpcResult> PromoteAsync(MemberPromoteRequest request, RpcCall call)
     {
-        var error = await ChangeAsync(ConfigChangeKind.Promote, new() { ID = request.ID }, call);
-        if (error != StoreError.None)
-        {
-            ClusterMetrics.LearnerPromotionFailures.Of(("Reason", StatusMapping.ToStatus(error).Detail)).Add();
-            return error;
-        }
-        ClusterMetrics.LearnerPromotions.Add();
-        var response = new MemberPromoteResponse { Header = Header() };
-        AddMembers(response.Members);
-        return RpcResult.Of(response);
+        var result = await ChangeAsync(ConfigChangeKind.Promote, new() { ID = request.ID }, call, () =>
+            new MemberPromoteResponse { Header = Header(), Members = { Members } }
+        );
+        if (result.Failed)
+            ClusterMetrics.LearnerPromotionFailures.Of(("Reason", result.Status.Detail)).Add();
+        else
+            ClusterMetrics.LearnerPromotions.Add();
+        return result;
     }
 
-    async ValueTask<StoreError> ChangeAsync(ConfigChangeKind kind, Member member, RpcCall call)
+    async ValueTask<RpcResult> ChangeAsync(ConfigChangeKind kind, Member member, RpcCall call, Func<IMessage> respond)
     {
         var reply = await loop.ChangeMembershipAsync(kind, new MemberChange { Member = member }, call.Aborted);
-        return reply.Error != StoreError.None ? reply.Error : reply.Result?.Error ?? StoreError.None;
+        var error = reply.Error != StoreError.None ? reply.Error : reply.Result?.Error ?? StoreError.None;
+        return error == StoreError.None ? RpcResult.Of(respond()) : error;
     }
 
     /// <summary>Without a revision, as etcd leaves it.</summary>
     ResponseHeader Header() => identity.Header(default, loop.Status);
 
-    void AddMembers(RepeatedField<Member> members) => members.Add(MemberResponses.All(loop.View.Cluster));
+    IEnumerable<Member> Members => MemberResponses.All(loop.View.Cluster);
 
     /// <summary>Any number that no member has or had.</summary>
     static NodeId NewId(ClusterView cluster)

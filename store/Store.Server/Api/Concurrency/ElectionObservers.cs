@@ -9,7 +9,7 @@ namespace Store.Server;
 
 /// <summary>The stream of the Election service: the leader now, whatever it proclaims, and whoever comes after
 /// it.</summary>
-sealed class ElectionObservers(LockQueue line, INode loop, MemberIdentity identity, FlowController flow)
+sealed class ElectionObservers(LockQueue queue, INode loop, MemberIdentity identity, FlowController flow)
 {
     public async Task ObserveAsync(LeaderRequest request, IServerStreamWriter<LeaderResponse> responses, RpcCall call)
     {
@@ -28,7 +28,7 @@ sealed class ElectionObservers(LockQueue line, INode loop, MemberIdentity identi
     async Task<InternalWatch?> SendLeaderAsync(ByteString name, RpcCall call)
     {
         long seen;
-        var found = await line.FirstAsync(name, call);
+        var found = await queue.FirstAsync(name, call);
         try
         {
             if (found.Message is not TxnResponse response)
@@ -51,13 +51,13 @@ sealed class ElectionObservers(LockQueue line, INode loop, MemberIdentity identi
     {
         seen = Math.Max(seen, leader.ModRevision);
         await SendAsync(leader, seen, call);
-        return line.WatchKey(leader.Key, seen + 1);
+        return queue.WatchKey(leader.Key, seen + 1);
     }
 
     /// <summary>Waits for the first candidate in an empty queue.</summary>
     async Task<StoredEvent?> NextAsync(ByteString name, long start, CancellationToken cancellationToken)
     {
-        using var watch = line.WatchLine(name, start);
+        using var watch = queue.WatchQueue(name, start);
         while (await watch.NextAsync(cancellationToken) is { } events)
         {
             if (events.FirstOrDefault(e => !e.IsDelete) is { } put)

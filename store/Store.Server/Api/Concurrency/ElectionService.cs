@@ -1,83 +1,32 @@
 using Google.Protobuf;
+using Store.Protocol.Etcdserverpb;
 using Store.Protocol.V3electionpb;
 
 namespace Store.Server;
 
-/// <summary>v3electionpb.Election but for its stream: the leader is who stands first in line, its value
-/// what it proclaims.</summary>
-sealed class ElectionService(LockQueue line)
+/// <summary>The unary methods of v3electionpb.Election. The first key in the queue is the leader's, and holds the
+/// value that it proclaims.</summary>
+sealed class ElectionService(LockQueue queue)
 {
     const string NotLeader = "election: not leader";
 
     public static RpcResult RequireLeader(LeaderKey? leader) =>
         leader is null ? RpcResult.Unknown("\"leader\" field must be provided") : default;
 
-    /// <summary>Answers once elected. Who campaigns again with its lease keeps its place, and proclaims the new
-    /// value.</summary>
-    public async ValueTask<RpcResult> CampaignAsync(CampaignRequest request, RpcCall call)
-    {
-        var (lease, noLease) = await line.LeaseAsync(request.Lease, call);
-        if (noLease is { } refused)
-            return refused;
-        var key = LockQueue.Key(request.Name, lease);
-        var (entered, refusal) = await line.IfCreatedAtAsync(
-            key,
-            0,
-            [LockQueue.Put(key, request.Value, lease)],
-            [LockQueue.Get(key)],
-            call
+    /// <summary>Returns once the caller is elected. A second campaign with the same lease keeps its position and
+    /// proclaims the new value.</summary>
+    public ValueTask<RpcResult> CampaignAsync(CampaignRequest request, RpcCall call) =>
+        queue.WithLeaseAsync(request.Lease, call, lease => CampaignAsync(request, lease, call));
+
+    public ValueTask<RpcResult> ProclaimAsync(ProclaimRequest request, RpcCall call) =>
+        queue.WithLeaseAsync(request.Leader.Lease, call, lease =>
+            ProclaimAsync(new(request.Leader) { Lease = lease }, request.Value, call)
         );
-        if (entered is null)
-            return refusal!.Value;
-        var leader = new LeaderKey
-        {
-            Name = request.Name,
-            Key = key,
-            Rev = entered.Header.Revision,
-            Lease = lease,
-        };
-        if (!entered.Succeeded)
-        {
-            var own = entered.Responses[0].ResponseRange.Kvs[0];
-            leader.Rev = own.CreateRevision;
-            if (
-                own.Value != request.Value
-                && await ProclaimAsync(leader, request.Value, call) is { Message: null } failed
-            )
-            {
-                await LeaveAsync(leader, call);
-                return failed;
-            }
-        }
-
-        var waited = false;
-        try
-        {
-            var (header, problem) = await line.WaitAsync(request.Name, key, leader.Rev, NotLeader, call);
-            if (header is null)
-                return problem!.Value;
-            waited = true;
-        }
-        finally
-        {
-            if (!waited && call.Aborted.IsCancellationRequested)
-                await LeaveAsync(leader, call);
-        }
-
-        return RpcResult.Of(new CampaignResponse { Header = entered.Header, Leader = leader });
-    }
-
-    public async ValueTask<RpcResult> ProclaimAsync(ProclaimRequest request, RpcCall call)
-    {
-        var leader = request.Leader;
-        var (lease, noLease) = await line.LeaseAsync(leader.Lease, call);
-        return noLease ?? await ProclaimAsync(new(leader) { Lease = lease }, request.Value, call);
-    }
 
     public async ValueTask<RpcResult> LeaderAsync(LeaderRequest request, RpcCall call)
     {
-        var found = await line.FirstAsync(request.Name, call);
-        if (found.Message is not Protocol.Etcdserverpb.TxnResponse response)
+        var found = await queue.FirstAsync(request.Name, call);
+        if (found.Message is not TxnResponse response)
             return found.AsUnknown();
         if (response.Responses[0].ResponseRange.Kvs is [var first])
             return found.With(new LeaderResponse { Header = response.Header, Kv = first });
@@ -85,29 +34,57 @@ sealed class ElectionService(LockQueue line)
         return RpcResult.Unknown("election: no leader");
     }
 
-    /// <summary>Resigning twice, or from what somebody else now holds, is no error, as in etcd.</summary>
+    /// <summary>As in etcd, it is not an error to resign twice, or after another candidate was elected.</summary>
     public async ValueTask<RpcResult> ResignAsync(ResignRequest request, RpcCall call)
     {
-        var (response, refusal) = await LeaveAsync(request.Leader, call);
-        return response is null ? refusal!.Value : RpcResult.Of(new ResignResponse { Header = response.Header });
+        var result = await queue.DequeueAsync(request.Leader.Key, request.Leader.Rev, call);
+        return result.Message is TxnResponse deleted
+            ? RpcResult.Of(new ResignResponse { Header = deleted.Header })
+            : result;
+    }
+
+    async ValueTask<RpcResult> CampaignAsync(CampaignRequest request, long lease, RpcCall call)
+    {
+        var key = LockQueue.Key(request.Name, lease);
+        var result = await queue.EnqueueAsync(key, request.Value, lease, call);
+        if (result.Message is not TxnResponse enqueued)
+            return result;
+        var leader = new LeaderKey
+        {
+            Name = request.Name,
+            Key = key,
+            Rev = LockQueue.CreateRevision(enqueued),
+            Lease = lease,
+        };
+        var isNewValue = !enqueued.Succeeded && enqueued.Responses[0].ResponseRange.Kvs[0].Value != request.Value;
+        if (isNewValue && await ProclaimAsync(leader, request.Value, call) is { Failed: true } failed)
+        {
+            await queue.DequeueAsync(key, leader.Rev, call);
+            return failed;
+        }
+
+        var elected = false;
+        try
+        {
+            result = await queue.WaitAsync(request.Name, key, leader.Rev, NotLeader, call);
+            elected = !result.Failed;
+            return elected ? RpcResult.Of(new CampaignResponse { Header = enqueued.Header, Leader = leader }) : result;
+        }
+        finally
+        {
+            if (!elected && call.Aborted.IsCancellationRequested)
+                await queue.DequeueAsync(key, leader.Rev, call);
+        }
     }
 
     async ValueTask<RpcResult> ProclaimAsync(LeaderKey leader, ByteString value, RpcCall call)
     {
-        var (response, refusal) = await line.IfCreatedAtAsync(
-            leader.Key,
-            leader.Rev,
-            [LockQueue.Put(leader.Key, value, leader.Lease)],
-            [],
-            call
-        );
-        if (response is null)
-            return refusal!.Value;
-        return response.Succeeded
-            ? RpcResult.Of(new ProclaimResponse { Header = response.Header })
-            : RpcResult.Unknown(NotLeader);
+        var result = await queue.UpdateAsync(leader.Key, leader.Rev, value, leader.Lease, call);
+        return result.Message switch
+        {
+            TxnResponse { Succeeded: true } updated => RpcResult.Of(new ProclaimResponse { Header = updated.Header }),
+            TxnResponse => RpcResult.Unknown(NotLeader),
+            _ => result,
+        };
     }
-
-    Task<Step<Protocol.Etcdserverpb.TxnResponse>> LeaveAsync(LeaderKey leader, RpcCall call) =>
-        line.IfCreatedAtAsync(leader.Key, leader.Rev, [LockQueue.Delete(leader.Key)], [], call);
 }

@@ -1,13 +1,9 @@
-using System.Globalization;
+using System.Text;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.State;
 
 namespace Store.Server;
-
-/// <summary>What a step came to: a response, or why there is none.</summary>
-readonly record struct Step<T>(T? Response, RpcResult? Refusal)
-    where T : class;
 
 /// <summary>
 /// The queue behind locks and elections. Each client puts a key "name/lease" under its lease, and the lowest create
@@ -30,23 +26,22 @@ sealed class LockQueue(
     /// <summary>Of a lease granted because the caller has brought none; nobody renews it, as in etcd.</summary>
     const long LeaseSeconds = 60;
 
-    public static ByteString Prefix(ByteString name) => ByteString.CopyFrom([.. name.Span, (byte)'/']);
+    static ByteString Prefix(ByteString name) => ByteString.CopyFrom([.. name.Span, (byte)'/']);
 
     /// <summary>The lease in hexadecimal, negative ones with a sign, as Go prints them.</summary>
-    public static ByteString Key(ByteString name, long lease)
-    {
-        var digits = Math.Abs((decimal)lease);
-        var text = (lease < 0 ? "-" : "") + ((ulong)digits).ToString("x", CultureInfo.InvariantCulture);
-        return ByteString.CopyFrom([.. name.Span, (byte)'/', .. System.Text.Encoding.ASCII.GetBytes(text)]);
-    }
+    public static ByteString Key(ByteString name, long lease) =>
+        ByteString.CopyFrom([
+            .. Prefix(name).Span,
+            .. Encoding.ASCII.GetBytes(lease < 0 ? $"-{-lease:x}" : $"{lease:x}"),
+        ]);
 
     /// <summary>The one in front.</summary>
     public static RequestOp First(ByteString name) =>
-        new() { RequestRange = InLine(name, RangeRequest.Types.SortOrder.Ascend) };
+        new() { RequestRange = InQueue(name, RangeRequest.Types.SortOrder.Ascend) };
 
-    public static RequestOp Get(ByteString key) => new() { RequestRange = new() { Key = key } };
+    static RequestOp Get(ByteString key) => new() { RequestRange = new() { Key = key } };
 
-    public static RequestOp Put(ByteString key, ByteString value, long lease) =>
+    static RequestOp Put(ByteString key, ByteString value, long lease) =>
         new()
         {
             RequestPut = new()
@@ -59,92 +54,88 @@ sealed class LockQueue(
 
     public static RequestOp Delete(ByteString key) => new() { RequestDeleteRange = new() { Key = key } };
 
-    /// <summary>Then, when the key was created at this revision (0: when there is no such key); else
-    /// otherwise.</summary>
-    public async Task<Step<TxnResponse>> IfCreatedAtAsync(
+    /// <summary>Creates the key, or reads it if it exists. Then runs the other operations.</summary>
+    public Task<RpcResult> EnqueueAsync(
         ByteString key,
-        long revision,
-        RequestOp[] then,
-        RequestOp[] otherwise,
-        RpcCall call
-    )
-    {
-        var request = new TxnRequest();
-        request.Compare.Add(
-            new Compare
+        ByteString value,
+        long lease,
+        RpcCall call,
+        params RequestOp[] then
+    ) =>
+        RunAsync(
+            new()
             {
-                Target = Compare.Types.CompareTarget.Create,
-                Result = Compare.Types.CompareResult.Equal,
-                Key = key,
-                CreateRevision = revision,
-            }
+                Compare = { CreatedAt(key, 0) },
+                Success = { Put(key, value, lease), then },
+                Failure = { Get(key), then },
+            },
+            call
         );
-        request.Success.Add(then);
-        request.Failure.Add(otherwise);
-        return await RunAsync(request, call);
-    }
 
-    /// <summary>Without a condition: linearizable, and the response has an answer for each.</summary>
-    public async Task<Step<TxnResponse>> DoAsync(RpcCall call, params RequestOp[] operations)
-    {
-        var request = new TxnRequest();
-        request.Success.Add(operations);
-        return await RunAsync(request, call);
-    }
+    /// <summary>Returns the key's position from the response of <see cref="EnqueueAsync"/>.</summary>
+    public static long CreateRevision(TxnResponse enqueued) =>
+        enqueued.Succeeded ? enqueued.Header.Revision : enqueued.Responses[0].ResponseRange.Kvs[0].CreateRevision;
+
+    public Task<RpcResult> UpdateAsync(ByteString key, long revision, ByteString value, long lease, RpcCall call) =>
+        RunAsync(new() { Compare = { CreatedAt(key, revision) }, Success = { Put(key, value, lease) } }, call);
+
+    public Task<RpcResult> DequeueAsync(ByteString key, long revision, RpcCall call) =>
+        RunAsync(new() { Compare = { CreatedAt(key, revision) }, Success = { Delete(key) } }, call);
 
     /// <summary>A transaction that has found who stands in front. It may hold memory for that, until it is
     /// released.</summary>
     public ValueTask<RpcResult> FirstAsync(ByteString name, RpcCall call) =>
         RunStepAsync(new() { Success = { First(name) } }, call);
 
-    /// <summary>The lease itself, or a new one for 0.</summary>
-    public async Task<(long Lease, RpcResult? Refusal)> LeaseAsync(long lease, RpcCall call)
+    /// <summary>Continues with the given lease, or with a new one if it is 0.</summary>
+    public async ValueTask<RpcResult> WithLeaseAsync(long lease, RpcCall call, Func<long, ValueTask<RpcResult>> next)
     {
         if (lease != 0)
-            return (lease, null);
-        using var turn = await AcquireAsync(call, call.Aborted);
+            return await next(lease);
         var request = new LeaseGrantRequest { TTL = LeaseSeconds };
-        var answer = await access.RunAsync(call, RequiredAccess.GrantLease, () => leases.GrantAsync(request, call));
-        return answer.Message is LeaseGrantResponse granted ? (granted.ID, null) : (0, answer.AsUnknown());
+        RpcResult result;
+        using (await AcquireAsync(call, call.Aborted))
+            result = await access.RunAsync(call, RequiredAccess.GrantLease, () => leases.GrantAsync(request, call));
+        return result.Message is LeaseGrantResponse granted ? await next(granted.ID) : result.AsUnknown();
     }
 
-    /// <summary>
-    /// Returns once the key, created at the revision, stands in front, at once if so. A refusal when the line cannot be
-    /// read.
-    /// </summary>
-    /// <param name="gone">The refusal when the key is deleted meanwhile: its lease has run out, or somebody has pushed
-    /// it out.</param>
+    /// <summary>Waits until the key is first in the queue, and returns the header of the read that showed it.</summary>
+    /// <param name="gone">The error text if the key is deleted meanwhile, such as when its lease expires.</param>
     /// <exception cref="OperationCanceledException">The caller has gone. Its key is still there.</exception>
-    public async Task<Step<ResponseHeader>> WaitAsync(
-        ByteString name,
-        ByteString key,
-        long revision,
-        string gone,
-        RpcCall call
-    )
+    public async Task<RpcResult> WaitAsync(ByteString name, ByteString key, long revision, string gone, RpcCall call)
     {
         while (true)
         {
-            var last = InLine(name, RangeRequest.Types.SortOrder.Descend);
+            var last = InQueue(name, RangeRequest.Types.SortOrder.Descend);
             last.MaxCreateRevision = revision - 1;
-            var (response, refusal) = await DoAsync(call, new RequestOp { RequestRange = last }, Get(key));
-            if (response is null)
-                return new(null, refusal);
+            var result = await RunAsync(
+                new()
+                {
+                    Success =
+                    {
+                        new RequestOp { RequestRange = last },
+                        Get(key),
+                    },
+                },
+                call
+            );
+            if (result.Message is not TxnResponse response)
+                return result;
             if (response.Responses[1].ResponseRange.Kvs is not [var own] || own.CreateRevision != revision)
-                return new(null, RpcResult.Unknown(gone));
+                return RpcResult.Unknown(gone);
             if (response.Responses[0].ResponseRange.Kvs is not [var before])
-                return new(response.Header, null);
+                return RpcResult.Of(response.Header);
             call.Trace?.Enter(RequestSteps.Clients);
             if (await DeletedAsync(before.Key, key, response.Header.Revision + 1, call) is { } denied)
-                return new(null, denied);
+                return denied;
             call.Trace?.Enter(RequestSteps.Working);
         }
     }
 
-    /// <summary>What happens from the revision on to one key, or to all who stand in a line.</summary>
+    /// <summary>What happens from the revision on to one key, or to a whole queue.</summary>
     public InternalWatch WatchKey(ByteString key, long start) => new(feed, start, WatchRange.Of(key.Span, []));
 
-    public InternalWatch WatchLine(ByteString name, long start) =>
+    public InternalWatch WatchQueue(ByteString name, long start) =>
         new(feed, start, WatchRange.Of(Prefix(name).Span, EndOf(name).Span));
 
     /// <summary>Waits until one of the two keys is deleted. Returns the rejection if the caller loses access to its
@@ -181,18 +172,19 @@ sealed class LockQueue(
         return null;
     }
 
-    async Task<Step<TxnResponse>> RunAsync(TxnRequest request, RpcCall call)
+    /// <summary>Returns a <see cref="TxnResponse"/>, or a failure with the code Unknown, as etcd does.</summary>
+    public async Task<RpcResult> RunAsync(TxnRequest request, RpcCall call)
     {
-        var answer = await RunStepAsync(request, call);
-        answer.Release();
-        return answer.Message is TxnResponse response ? new(response, null) : new(null, answer.AsUnknown());
+        var result = await RunStepAsync(request, call);
+        result.Release();
+        return result.Message is TxnResponse response ? RpcResult.Of(response) : result.AsUnknown();
     }
 
     /// <summary>Each step is a transaction of the caller's own, with the caller's permissions, as in etcd: watches
     /// follow only what a step has read.</summary>
     async ValueTask<RpcResult> RunStepAsync(TxnRequest request, RpcCall call)
     {
-        // Whoever gives up still has to leave the line.
+        // A canceled call must still delete its key.
         var leaves = request.Success is [{ RequestDeleteRange: not null }];
         using var turn = await AcquireAsync(call, leaves ? CancellationToken.None : call.Aborted);
         return await access.RunAsync(call, RequiredAccess.Of(request), () =>
@@ -206,7 +198,16 @@ sealed class LockQueue(
             ? call.AcquireAsync(flow.Requests, 1, cancellationToken)
             : default;
 
-    static RangeRequest InLine(ByteString name, RangeRequest.Types.SortOrder order) =>
+    /// <summary>Revision 0 means that the key does not exist.</summary>
+    static Compare CreatedAt(ByteString key, long revision) =>
+        new()
+        {
+            Target = Compare.Types.CompareTarget.Create,
+            Key = key,
+            CreateRevision = revision,
+        };
+
+    static RangeRequest InQueue(ByteString name, RangeRequest.Types.SortOrder order) =>
         new()
         {
             Key = Prefix(name),

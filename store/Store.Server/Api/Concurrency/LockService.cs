@@ -1,55 +1,45 @@
+using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.V3lockpb;
 
 namespace Store.Server;
 
-/// <summary>v3lockpb.Lock: a lock is held as long as its key is there, hence at most as long as its
-/// lease. Holders that act outside the store need the key's create revision as a fence.</summary>
-sealed class LockService(LockQueue line)
+/// <summary>v3lockpb.Lock. A lock is held while its key exists, so at most as long as its lease. Holders that act
+/// outside the store need the key's create revision as a fencing token.</summary>
+sealed class LockService(LockQueue queue)
 {
-    public async ValueTask<RpcResult> LockAsync(LockRequest request, RpcCall call)
-    {
-        var (lease, noLease) = await line.LeaseAsync(request.Lease, call);
-        if (noLease is { } refused)
-            return refused;
-        var key = LockQueue.Key(request.Name, lease);
-        var (entered, refusal) = await line.IfCreatedAtAsync(
-            key,
-            0,
-            [LockQueue.Put(key, Google.Protobuf.ByteString.Empty, lease), LockQueue.First(request.Name)],
-            [LockQueue.Get(key), LockQueue.First(request.Name)],
-            call
-        );
-        if (entered is null)
-            return refusal!.Value;
-        var own = entered.Succeeded
-            ? entered.Header.Revision
-            : entered.Responses[0].ResponseRange.Kvs[0].CreateRevision;
-        var first = entered.Responses[1].ResponseRange.Kvs;
-        if (first.Count == 0 || first[0].CreateRevision == own)
-            return RpcResult.Of(new LockResponse { Header = entered.Header, Key = key });
-        return await WaitAsync(request, key, own, call);
-    }
-
-    async ValueTask<RpcResult> WaitAsync(LockRequest request, Google.Protobuf.ByteString key, long own, RpcCall call)
-    {
-        ResponseHeader? header = null;
-        try
-        {
-            (header, var refusal) = await line.WaitAsync(request.Name, key, own, "mutex: session is expired", call);
-            return header is null ? refusal!.Value : RpcResult.Of(new LockResponse { Header = header, Key = key });
-        }
-        finally
-        {
-            // Whoever has given up must not hold up those behind.
-            if (header is null)
-                await line.IfCreatedAtAsync(key, own, [LockQueue.Delete(key)], [], call);
-        }
-    }
+    public ValueTask<RpcResult> LockAsync(LockRequest request, RpcCall call) =>
+        queue.WithLeaseAsync(request.Lease, call, lease => LockAsync(request.Name, lease, call));
 
     public async ValueTask<RpcResult> UnlockAsync(UnlockRequest request, RpcCall call)
     {
-        var (response, refusal) = await line.DoAsync(call, LockQueue.Delete(request.Key));
-        return response is null ? refusal!.Value : RpcResult.Of(new UnlockResponse { Header = response.Header });
+        var result = await queue.RunAsync(new() { Success = { LockQueue.Delete(request.Key) } }, call);
+        return result.Message is TxnResponse deleted
+            ? RpcResult.Of(new UnlockResponse { Header = deleted.Header })
+            : result;
+    }
+
+    async ValueTask<RpcResult> LockAsync(ByteString name, long lease, RpcCall call)
+    {
+        var key = LockQueue.Key(name, lease);
+        var result = await queue.EnqueueAsync(key, ByteString.Empty, lease, call, LockQueue.First(name));
+        if (result.Message is not TxnResponse enqueued)
+            return result;
+        var revision = LockQueue.CreateRevision(enqueued);
+        if (enqueued.Responses[1].ResponseRange.Kvs is not [var first] || first.CreateRevision == revision)
+            return RpcResult.Of(new LockResponse { Header = enqueued.Header, Key = key });
+        ResponseHeader? header = null;
+        try
+        {
+            result = await queue.WaitAsync(name, key, revision, "mutex: session is expired", call);
+            header = result.Message as ResponseHeader;
+            return header is null ? result : RpcResult.Of(new LockResponse { Header = header, Key = key });
+        }
+        finally
+        {
+            // A client that has stopped waiting must not block the clients behind it.
+            if (header is null)
+                await queue.DequeueAsync(key, revision, call);
+        }
     }
 }

@@ -37,14 +37,14 @@ sealed class SnapshotService(INode loop, MemberIdentity identity, FlowController
         );
         var header = identity.Header(view.View.Revision, loop.Status);
         var (total, size) = (layout.SizeBytes, ByteSize.Of(layout.SizeBytes));
-        MaintenanceLog.DatabaseSending(logger, total, size);
+        SnapshotServiceLog.DatabaseSending(logger, total, size);
         await SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, left) =>
             flow.SnapshotSendTimeout.SendAsync(responseStream.WriteAsync(Response(header, blob, left), call.Aborted))
         );
-        MaintenanceLog.ChecksumSending(logger, total, HashBytes);
+        SnapshotServiceLog.ChecksumSending(logger, total, HashBytes);
         var took = Stopwatch.GetElapsedTime(started);
         MaintenanceMetrics.SnapshotSeconds.Record(took.TotalSeconds);
-        MaintenanceLog.DatabaseSent(logger, total, size, GoDuration.Format(took));
+        SnapshotServiceLog.DatabaseSent(logger, total, size, GoDuration.Format(took));
     }
 
     /// <summary>The pieces in blobs of one size, then their hash.</summary>

@@ -36,9 +36,9 @@ sealed class WatchService(
             () => stream.IsAuthorized
         )
         {
-            Turns = flow.Requests.For(http),
-            TurnsOnDisk = flow.Work.PastEvents.For(http),
-            Room = new(ConnectionMemory.Of(http)),
+            Limiter = flow.Requests.For(http),
+            DiskLimiter = flow.Work.PastEvents.For(http),
+            Memory = call.Connection?.Memory,
         };
         var receiving = ReceiveAsync(session, requests, stream);
         try

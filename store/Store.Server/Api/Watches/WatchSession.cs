@@ -18,7 +18,7 @@ sealed class WatchSession : IDisposable
     readonly WatchOutput output;
     readonly TimeProvider time;
     readonly TimeSpan progressInterval;
-    readonly Func<bool> mayHear;
+    readonly Func<bool> isAuthorized;
     readonly AsyncAutoResetEvent wake = new();
     readonly WatchStream stream;
     readonly Channel<(WatchRequest Request, StoreError Denied, long Bytes)> inbox = Channel.CreateBounded<(
@@ -29,22 +29,23 @@ sealed class WatchSession : IDisposable
     readonly List<Action<WatchStream>> requests = new(1);
     readonly List<WatchAnswer> answers = new(1);
     ITimer? progressTimer;
+    long chargedBytes;
     volatile bool progressDue;
 
     /// <summary>The next events are not in memory.</summary>
     bool readsDisk;
 
-    /// <param name="mayHear">Asked before anything is said; a client that may not any more ends the session.</param>
+    /// <param name="isAuthorized">Checked before each write. If it returns false, the session ends.</param>
     public WatchSession(
         WatchFeed feed,
         WatchOutput output,
         TimeProvider time,
         TimeSpan progressInterval,
         WatchLimits limits,
-        Func<bool>? mayHear = null
+        Func<bool>? isAuthorized = null
     )
     {
-        this.mayHear = mayHear ?? (static () => true);
+        this.isAuthorized = isAuthorized ?? (static () => true);
         this.feed = feed;
         this.output = output;
         this.time = time;
@@ -53,12 +54,15 @@ sealed class WatchSession : IDisposable
     }
 
     /// <summary>Where each turn waits, so that a client with thousands of streams is served like any other.</summary>
-    public ClientLimiter Turns { get; init; }
+    public ClientLimiter Limiter { get; init; }
 
     /// <summary>The same of turns that read events from the disk.</summary>
-    public ClientLimiter TurnsOnDisk { get; init; }
+    public ClientLimiter DiskLimiter { get; init; }
 
-    public required WatchMemoryLimit Room { get; init; }
+    /// <summary>Is charged for the watchers, and for requests that wait to become watchers. Null: no limit.</summary>
+    public ConnectionMemory? Memory { get; init; }
+
+    bool IsMemoryFull => Memory?.HasRoom(MemoryUse.LongLived) == false;
 
     /// <summary>Takes a request of the client; waits while too many are not worked off.</summary>
     /// <param name="denied">Why the client may not create the watcher; None when it may.</param>
@@ -66,21 +70,21 @@ sealed class WatchSession : IDisposable
     {
         if (request.CreateRequest is { } create)
         {
-            if (denied == StoreError.None && Room.IsFull)
+            if (denied == StoreError.None && IsMemoryFull)
                 denied = StoreError.TooManyRequests;
             // Its keys may be long, and are not needed for the refusal. That may wait for as long as the client likes.
             if (denied != StoreError.None)
                 request.CreateRequest = new() { StartRevision = create.StartRevision };
         }
         var bytes = BytesOf(request);
-        Room.Wait(bytes);
+        Memory?.Add(bytes);
         try
         {
             await inbox.Writer.WriteAsync((request, denied, bytes), cancellationToken);
         }
         catch
         {
-            Room.Wait(-bytes);
+            Memory?.Add(-bytes);
             throw;
         }
         wake.Set();
@@ -92,26 +96,26 @@ sealed class WatchSession : IDisposable
         using var _ = cancellationToken.UnsafeRegister(static state => ((AsyncAutoResetEvent)state!).Set(), wake);
         while (!cancellationToken.IsCancellationRequested)
         {
-            if (!await Room.WaitForReaderAsync(cancellationToken))
+            if (Memory is not null && !await Memory.WaitForRoomAsync(TimeSpan.MaxValue, cancellationToken))
                 return;
-            var turns = Turns;
+            var limiter = Limiter;
             if (readsDisk)
             {
                 // Whatever is waiting for a thread comes first: the turns before may have found nothing to write.
                 await Task.Yield();
                 await output.HoldAsync(cancellationToken);
-                turns = TurnsOnDisk;
+                limiter = DiskLimiter;
             }
             else if (stream.PostponedBytes > 0)
                 await output.HoldAsync(stream.PostponedBytes, cancellationToken);
             bool more;
-            using (await turns.AcquireAsync(cancellationToken))
+            using (await limiter.AcquireAsync(cancellationToken))
                 more = Turn();
             if (stream.IsOverloaded)
                 throw StatusMapping.ToException(StoreError.TooManyRequests);
             if (answers.Count == 0)
                 output.Release();
-            else if (!mayHear() || !await output.WriteAsync(answers, stream.PulledBytes, cancellationToken))
+            else if (!isAuthorized() || !await output.WriteAsync(answers, stream.PulledBytes, cancellationToken))
                 return;
             if (!more)
                 await wake.WaitAsync();
@@ -122,10 +126,10 @@ sealed class WatchSession : IDisposable
     {
         progressTimer?.Dispose();
         feed.Close(stream);
-        Room.Count(stream.WatcherBytes);
+        ChargeWatchers();
         inbox.Writer.TryComplete();
         while (inbox.Reader.TryRead(out var left))
-            Room.Wait(-left.Bytes);
+            Memory?.Add(-left.Bytes);
         output.Dispose();
     }
 
@@ -135,7 +139,7 @@ sealed class WatchSession : IDisposable
         var waited = 0L;
         while (requests.Count < RequestsMax && inbox.Reader.TryRead(out var received))
         {
-            requests.Add(Understand(received.Request, received.Denied));
+            requests.Add(ToAction(received.Request, received.Denied));
             waited += received.Bytes;
         }
         if (progressDue)
@@ -146,8 +150,8 @@ sealed class WatchSession : IDisposable
         feed.Take(stream, requests);
         // The next turn may be days away.
         requests.Clear();
-        Room.Count(stream.WatcherBytes);
-        Room.Wait(-waited);
+        ChargeWatchers();
+        Memory?.Add(-waited);
         var history = feed.History;
         readsDisk = !output.HoldsMemory && stream.ReadsDisk(history);
         if (readsDisk)
@@ -157,12 +161,18 @@ sealed class WatchSession : IDisposable
         return more || inbox.Reader.TryPeek(out _);
     }
 
-    Action<WatchStream> Understand(WatchRequest request, StoreError denied)
+    void ChargeWatchers()
+    {
+        Memory?.Add(stream.WatcherBytes - chargedBytes);
+        chargedBytes = stream.WatcherBytes;
+    }
+
+    Action<WatchStream> ToAction(WatchRequest request, StoreError denied)
     {
         switch (request.RequestUnionCase)
         {
             case WatchRequest.RequestUnionOneofCase.CreateRequest:
-                if (denied == StoreError.None && Room.IsFull)
+                if (denied == StoreError.None && IsMemoryFull)
                     denied = StoreError.TooManyRequests;
                 var spec = SpecOf(request.CreateRequest) with { Denied = denied };
                 if (spec.ProgressNotify)

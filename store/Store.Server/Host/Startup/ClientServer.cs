@@ -175,7 +175,7 @@ sealed class ClientServer : IAsyncDisposable
                     tls!.Use(listen);
                 else
                     FirstBytes.AdmitPlaintext(listen);
-                clients?.Know(listen);
+                clients?.Use(listen);
                 listen.Use(next =>
                     connection =>
                     {

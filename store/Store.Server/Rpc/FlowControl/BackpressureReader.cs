@@ -22,7 +22,7 @@ sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairL
 
     /// <summary>So many requests may have begun without their message. Each takes some kilobytes. A connection that has
     /// more by itself, and still a second later, is ended.</summary>
-    public const int ArrivingMax = 1000;
+    public const int PartialRequestsMax = 1000;
     static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(5);
 
     readonly Http2RequestCounter counter = new();
@@ -67,14 +67,14 @@ sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairL
 
     public override void Complete(Exception? exception = null)
     {
-        client.ForgetTaken();
+        client.ClearUnstarted();
         inner.Complete(exception);
     }
 
     int Room =>
-        requests.Available(client.Last, client.Last.Taken)
+        requests.Available(client.Last, client.Last.Unstarted)
         + WaitingMax
-        - Math.Max(0, client.Last.Arriving - ArrivingMax);
+        - Math.Max(0, client.Last.Partial - PartialRequestsMax);
 
     async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> read) => Piece(await read);
 
@@ -83,11 +83,11 @@ sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairL
         var holds = 0;
         for (; Room <= 0 && holds < HoldsMax; holds++)
             await Task.Delay(Hold, cancellationToken);
-        if (client.Use.Arriving > ArrivingMax)
+        if (client.Use.Arriving > PartialRequestsMax)
             throw new ConnectionAbortedException("thousands of requests have begun without their message");
         // Some may never begin, such as those that Kestrel refuses.
         if (holds == HoldsMax)
-            client.ForgetTaken();
+            client.ClearUnstarted();
         return Piece(await inner.ReadAsync(cancellationToken));
     }
 
@@ -98,7 +98,7 @@ sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairL
         if (!isEnough && current.Length > bytes)
         {
             var (more, begun) = counter.Take(current.Slice(bytes), Math.Max(1, Room));
-            client.Take(begun);
+            client.AddUnstarted(begun);
             bytes += more;
         }
         if (bytes == current.Length)

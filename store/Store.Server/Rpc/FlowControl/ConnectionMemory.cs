@@ -1,7 +1,6 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
-using Microsoft.AspNetCore.Http;
 using Store.Tls;
 
 namespace Store.Server;
@@ -35,9 +34,6 @@ sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Action<Conn
 
     /// <summary>A pipe would take larger buffers from elsewhere, where they are not counted.</summary>
     public override int MaxBufferSize => int.MaxValue;
-
-    /// <summary>Null on listeners without clients: metrics and debugging.</summary>
-    public static ConnectionMemory? Of(HttpContext http) => http.Features.Get<ClientConnection>()?.Memory;
 
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1) => all.Blocks.Rent(minBufferSize, this);
 

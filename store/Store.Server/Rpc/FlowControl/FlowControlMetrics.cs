@@ -8,7 +8,7 @@ static class FlowControlMetrics
         "The total number of requests that had to wait because their client had more than its share under way."
     );
 
-    public static readonly Counter GivenUp = MetricRegistry.Counter(
+    public static readonly Counter ResponsesAborted = MetricRegistry.Counter(
         "storecluster_answers_given_up_total",
         "The total number of answers that were given up because their client did not take them in time."
     );

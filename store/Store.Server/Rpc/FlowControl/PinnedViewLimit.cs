@@ -44,7 +44,7 @@ sealed class PinnedViewLimit(long bytesMax)
             {
                 var aborted = reads[1];
                 reads.RemoveAt(1);
-                FlowControlMetrics.GivenUp.Add();
+                FlowControlMetrics.ResponsesAborted.Add();
                 aborted.Abort();
             }
             return read;

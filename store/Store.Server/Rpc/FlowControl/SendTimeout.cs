@@ -67,7 +67,7 @@ readonly record struct SendTimeout(TimeSpan Time, TimeProvider Clock)
             }
             catch (TimeoutException)
             {
-                FlowControlMetrics.GivenUp.Add();
+                FlowControlMetrics.ResponsesAborted.Add();
                 throw new SendTimeoutException($"the client has not taken its answer for {Time.TotalSeconds} s");
             }
         }

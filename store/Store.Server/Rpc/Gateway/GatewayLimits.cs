@@ -15,6 +15,9 @@ sealed record GatewayLimits(int MessageBytes, long Parts, FlowController Flow)
     public JsonValueReader ValuesOf(HttpContext http, PipeReader body)
     {
         var bytesMax = Math.Min(2L * MessageBytes, http.Request.ContentLength ?? long.MaxValue);
-        return new(body, new(bytesMax, ArrivalTimeMax), TimeProvider.System) { Turns = Flow.Bytes.Requests.For(http) };
+        return new(body, new(bytesMax, ArrivalTimeMax), TimeProvider.System)
+        {
+            Limiter = Flow.Bytes.Requests.For(http),
+        };
     }
 }

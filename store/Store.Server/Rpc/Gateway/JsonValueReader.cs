@@ -22,7 +22,7 @@ sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProvider ti
     FairLimiter.Permit memory;
 
     /// <summary>Where a long value waits for memory, which it has until the next one is asked for.</summary>
-    public ClientLimiter Turns { get; init; }
+    public ClientLimiter Limiter { get; init; }
 
     /// <summary>Null at the end.</summary>
     /// <exception cref="FormatException">What comes next is no JSON.</exception>
@@ -56,7 +56,7 @@ sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProvider ti
                     throw new TimeoutException($"the request did not arrive within {limits.Time.TotalSeconds} s");
                 if (isHeld || progress.Seen <= GrpcFrame.SmallMessageBytes)
                     continue;
-                (memory, isHeld) = (await Turns.AcquireAsync(cancellationToken, limits.Bytes), true);
+                (memory, isHeld) = (await Limiter.AcquireAsync(cancellationToken, limits.Bytes), true);
                 // The client could not hurry meanwhile.
                 started = time.GetTimestamp();
                 timer?.Change(limits.Time, Timeout.InfiniteTimeSpan);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Store.Server;
 
-static partial class MaintenanceLog
+static partial class SnapshotServiceLog
 {
     [LoggerMessage(Level = LogLevel.Information, Message = "sending database snapshot to client")]
     public static partial void DatabaseSending(ILogger logger, long totalBytes, string size);
