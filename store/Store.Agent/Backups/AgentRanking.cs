@@ -35,7 +35,7 @@ public static class AgentRanking
     }
 
     /// <summary>For whoever looks into the log of an agent that takes none.</summary>
-    public static string Words(int? rank, IReadOnlyList<ulong> order) =>
+    public static string Describe(int? rank, IReadOnlyList<ulong> order) =>
         rank switch
         {
             null => "not this agent's: its member has no leader, or is a learner",

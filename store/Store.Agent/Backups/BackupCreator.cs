@@ -26,7 +26,7 @@ public sealed class BackupCreator(
     /// backups keep up.
     /// </summary>
     const long DeltaRate = 32 << 20;
-    const int WaysASecond = 8;
+    const int StagesPerSecond = 8;
 
     /// <param name="newest">What the backups end with; the new one belongs to the same history if it goes on from
     /// there.</param>
@@ -48,7 +48,7 @@ public sealed class BackupCreator(
             cancellationToken
         ) ?? throw new BackupException(BackupFailure.Member, "the member refused a whole copy");
         var draft = Draft(copy.Head) with { Sequence = sequence };
-        if (newest is not null && GoesOn(copy.Head, newest))
+        if (newest is not null && Continues(copy.Head, newest))
             draft = draft with { History = newest.History };
         begun(draft);
         return await StoreAsync(copy, draft, fullRateLimit, cancellationToken);
@@ -59,7 +59,7 @@ public sealed class BackupCreator(
     public async Task<Manifest?> DeltaAsync(Manifest after, bool withHash, CancellationToken cancellationToken)
     {
         using var copy = await member.CopyAsync(after.To, whole: false, withHash, DeltaRate, cancellationToken);
-        if (copy is null || !GoesOn(copy.Head, after))
+        if (copy is null || !Continues(copy.Head, after))
             return null;
         var draft = Draft(copy.Head) with
         {
@@ -68,7 +68,12 @@ public sealed class BackupCreator(
             History = after.History,
             Sequence = after.Sequence,
         };
-        return await StoreAsync(copy, draft, Math.Max(DeltaRate, WaysASecond * draft.PlainBytes), cancellationToken);
+        return await StoreAsync(
+            copy,
+            draft,
+            Math.Max(DeltaRate, StagesPerSecond * draft.PlainBytes),
+            cancellationToken
+        );
     }
 
     internal static string NewId(DateTimeOffset now) =>
@@ -79,7 +84,7 @@ public sealed class BackupCreator(
     /// content. Each revision takes an entry of the log at least, and what the shared revision changed must be the
     /// same.
     /// </summary>
-    static bool GoesOn(CopyHead head, Manifest after) =>
+    static bool Continues(CopyHead head, Manifest after) =>
         BackupName.FolderOf(BackupName.Number(head.ClusterId), BackupName.Number(head.Incarnation)) == after.Folder
         && head.HasAfterMark
         && head.AfterMark == after.Mark

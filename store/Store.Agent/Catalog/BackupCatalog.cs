@@ -31,17 +31,17 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
         for (var look = 1; ; look++)
         {
             List<BackupException> unusable = [];
-            var gone = await LookAsync(prefix, unusable, cancellationToken);
+            var gone = await RefreshAsync(prefix, unusable, cancellationToken);
             // Deltas that are merged disappear after the list was made, and what was made of them is only in the next.
             // Some servers go on listing what they have lost.
             if (gone.Count == 0 || gone.SequenceEqual(before) || look == ListingsMax)
-                return Judged(prefix, unusable, [.. gone.Intersect(before)]);
+                return BuildContent(prefix, unusable, [.. gone.Intersect(before)]);
             before = gone;
         }
     }
 
     /// <returns>What was listed and is not there.</returns>
-    async Task<List<string>> LookAsync(
+    async Task<List<string>> RefreshAsync(
         string prefix,
         List<BackupException> unusable,
         CancellationToken cancellationToken
@@ -74,7 +74,7 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
                 continue;
             }
             held += stored.Bytes;
-            if (WrongWith(stored, held) is { } wrong)
+            if (FindDefect(stored, held) is { } wrong)
             {
                 held -= stored.Bytes;
                 unusable.Add(
@@ -138,7 +138,7 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
 
     /// <param name="unusable">Those that are known to be.</param>
     /// <param name="lost">What was listed again after it was not there.</param>
-    CatalogContent Judged(string prefix, List<BackupException> unusable, List<string> lost)
+    CatalogContent BuildContent(string prefix, List<BackupException> unusable, List<string> lost)
     {
         List<Manifest> backups = [];
         foreach (
@@ -149,7 +149,7 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
             else
                 backups.Add(manifest);
         unusable.AddRange(
-            lost.Where(name => !backups.Any(backup => Holds(backup, name)))
+            lost.Where(name => !backups.Any(backup => Covers(backup, name)))
                 .Select(name => new BackupException(
                     BackupFailure.Damaged,
                     $"{UntrustedText.Name(name)}: it is listed, but it is not there;" + " its backup cannot be used"
@@ -163,7 +163,7 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
 
     /// <summary>Whether a delta was made later that has what a listed one had. That one was removed then, and some
     /// servers list it for longer.</summary>
-    static bool Holds(Manifest delta, string removed)
+    static bool Covers(Manifest delta, string removed)
     {
         var (from, to) = BackupName.RevisionsOf(removed);
         return !delta.IsFull
@@ -175,7 +175,7 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
 
     /// <summary>As far as it shows without reading it.</summary>
     /// <param name="held">By all manifests with this one.</param>
-    static string? WrongWith(StoredObject stored, long held) =>
+    static string? FindDefect(StoredObject stored, long held) =>
         !BackupName.IsOfBackup(stored.Name) ? "no manifest has such a name"
         : stored.Bytes > ManifestValidator.BytesMax ? $"it has {stored.Bytes} bytes, which no manifest has"
         : held > ManifestValidator.TotalBytesMax
@@ -276,7 +276,7 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
         var sizes = objects.ToDictionary(stored => stored.Name, stored => stored.Bytes, StringComparer.Ordinal);
         foreach (var (name, (manifest, _)) in manifests)
         {
-            if (WrongWith(manifest, sizes) is { } wrong)
+            if (FindDefect(manifest, sizes) is { } wrong)
                 incomplete[name] = new(BackupFailure.Damaged, $"{name}: {wrong}; its backup cannot be used")
                 {
                     ManifestName = name,
@@ -292,7 +292,7 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
 
     /// <summary>What a list of the objects tells; whether their content is right is for verification, drills and
     /// restores.</summary>
-    static string? WrongWith(Manifest manifest, Dictionary<string, long> sizes)
+    static string? FindDefect(Manifest manifest, Dictionary<string, long> sizes)
     {
         for (var number = 0; number < manifest.Parts.Length; number++)
         {

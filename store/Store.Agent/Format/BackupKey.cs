@@ -52,11 +52,11 @@ public sealed class BackupKey
     public static BackupKey ReadForWriting(string path) =>
         Read(path) switch
         {
-            { isGuessable: true } => throw Unfit(
+            { isGuessable: true } => throw InvalidKey(
                 path,
                 "anybody could guess this encryption key; make one with: openssl rand -hex 32"
             ),
-            { DataKeys.Decrypts: true } => throw Unfit(
+            { DataKeys.Decrypts: true } => throw InvalidKey(
                 path,
                 "it has the private key, which is for restoring alone; give agents the public one, which"
                     + " openssl pkey -in FILE -pubout prints"
@@ -70,11 +70,11 @@ public sealed class BackupKey
         {
             return TryParse(File.ReadAllBytes(path), TimeProvider.System, out var key, out var problem)
                 ? key
-                : throw Unfit(path, problem);
+                : throw InvalidKey(path, problem);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw Unfit(path, "the encryption key cannot be read: there is no such file");
+            throw InvalidKey(path, "the encryption key cannot be read: there is no such file");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -146,7 +146,8 @@ public sealed class BackupKey
         return Convert.TryFromBase64String(text, bytes, out var count) && count == KeyBytes ? bytes : null;
     }
 
-    static BackupException Unfit(string path, string problem) => new(BackupFailure.Misconfigured, $"{path}: {problem}");
+    static BackupException InvalidKey(string path, string problem) =>
+        new(BackupFailure.Misconfigured, $"{path}: {problem}");
 
     static byte[] Derive(byte[] key, string purpose) =>
         HKDF.DeriveKey(HashAlgorithmName.SHA256, key, KeyBytes, info: Encoding.ASCII.GetBytes(purpose));

@@ -29,7 +29,7 @@ static class ManifestSerializer
                 $"{name}: the backup is encrypted; give its key with --encryption-key-file (on Kubernetes the"
                     + " field is encryptionKeySecretRef)"
             );
-        if (!text.Holds(key))
+        if (!text.Verify(key))
             throw text.IsSecret ? OtherKey(name, text.Json, key!) : Damaged(name, "its checksum is wrong");
         var manifest = Parse(text.Json) ?? throw Damaged(name, "it is no manifest");
         if (manifest.Format != Manifest.CurrentFormat)

@@ -30,7 +30,7 @@ sealed record SignedJson(string Json, string Seal)
     }
 
     /// <summary>Whether it is as it was written, with this key.</summary>
-    public bool Holds(BackupKey? key) =>
+    public bool Verify(BackupKey? key) =>
         CryptographicOperations.FixedTimeEquals(
             Encoding.UTF8.GetBytes(Seal),
             Encoding.UTF8.GetBytes(SealOf(Json, key))

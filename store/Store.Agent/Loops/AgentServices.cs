@@ -51,7 +51,7 @@ sealed class AgentServices : IDisposable
     /// <summary>
     /// Forgets old keys in time, and ends when the key file holds something else, or when it is told to.
     /// </summary>
-    public async Task UntilKeyIsReplacedAsync(CancellationToken stopping)
+    public async Task WatchKeyFileAsync(CancellationToken stopping)
     {
         while (!stopping.IsCancellationRequested && key?.WasReplacedIn(keyFile!) is not true)
         {

@@ -16,15 +16,15 @@ sealed class BackupLoop(
     ILogger logger
 )
 {
-    static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     static readonly TimeSpan ListInterval = TimeSpan.FromSeconds(5);
     static readonly TimeSpan ListIntervalInTurn = TimeSpan.FromSeconds(30);
     static readonly TimeSpan RankingInterval = TimeSpan.FromSeconds(3);
-    static readonly TimeSpan TidyInterval = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(30);
     static readonly Backoff Retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     /// <summary>A delta that takes longer is very large, or there is no processor time left over.</summary>
-    static readonly TimeSpan PromptMax = TimeSpan.FromSeconds(3);
+    static readonly TimeSpan SlowDeltaThreshold = TimeSpan.FromSeconds(3);
 
     /// <summary>Waits are told by <see cref="Running"/>: the wall clock may be set while the agent runs.</summary>
     readonly long startTimestamp = time.GetTimestamp();
@@ -47,11 +47,11 @@ sealed class BackupLoop(
     TimeSpan nextList;
     int? rank;
     TimeSpan nextRanking;
-    string? toldTurn;
-    IReadOnlyList<string> toldUnusable = [];
-    readonly BackupCleanup tidy = new(options, services, time, logger);
-    Task? tidying;
-    TimeSpan nextTidy;
+    string? loggedRole;
+    IReadOnlyList<string> loggedUnusable = [];
+    readonly BackupCleanup cleanup = new(options, services, time, logger);
+    Task? cleanupTask;
+    TimeSpan nextCleanup;
 
     TimeSpan Running => time.GetElapsedTime(startTimestamp);
 
@@ -59,11 +59,11 @@ sealed class BackupLoop(
     {
         for (var failures = 0; !stopping.IsCancellationRequested; )
         {
-            var wait = options.Schedule.DeltaInterval < LookInterval ? options.Schedule.DeltaInterval : LookInterval;
+            var wait = options.Schedule.DeltaInterval < PollInterval ? options.Schedule.DeltaInterval : PollInterval;
             try
             {
                 // What was taken is to be seen at once.
-                if (await TurnAsync(stopping))
+                if (await RunOnceAsync(stopping))
                     wait = TimeSpan.Zero;
                 failures = 0;
             }
@@ -80,7 +80,7 @@ sealed class BackupLoop(
             await Task.Delay(wait, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         // It was told to stop, too.
-        await Task.WhenAll(full ?? Task.CompletedTask, tidying ?? Task.CompletedTask)
+        await Task.WhenAll(full ?? Task.CompletedTask, cleanupTask ?? Task.CompletedTask)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -94,12 +94,12 @@ sealed class BackupLoop(
     }
 
     /// <returns>Whether a delta was taken.</returns>
-    async Task<bool> TurnAsync(CancellationToken stopping)
+    async Task<bool> RunOnceAsync(CancellationToken stopping)
     {
         var member = await services.Member.StatusAsync(stopping);
         if (!member.HasBegun)
         {
-            Tell("the cluster has had no leader yet");
+            LogRole("the cluster has had no leader yet");
             return false;
         }
         var now = time.GetUtcNow();
@@ -118,7 +118,7 @@ sealed class BackupLoop(
         if (!AgentRanking.IsMine(rank, Running - waiting?.Since, next))
             return false;
         var took = await TakeAsync(next, newest, stopping);
-        await TidyAsync(member.Folder, stopping);
+        await CleanUpAsync(member.Folder, stopping);
         return took;
     }
 
@@ -168,10 +168,10 @@ sealed class BackupLoop(
         folder = member.Folder;
         nextList = Running + (rank == 0 ? ListIntervalInTurn : ListInterval);
         var problems = known.UnusableSummary;
-        if (!problems.SequenceEqual(toldUnusable))
+        if (!problems.SequenceEqual(loggedUnusable))
             foreach (var problem in problems)
                 AgentLog.Unusable(logger, problem);
-        toldUnusable = problems;
+        loggedUnusable = problems;
         return known;
     }
 
@@ -183,16 +183,16 @@ sealed class BackupLoop(
         var order = AgentRanking.Order(await services.Member.AllAsync(stopping));
         rank = AgentRanking.RankOf(member.MemberId, order);
         state.SetRank(rank);
-        Tell(AgentRanking.Words(rank, order));
+        LogRole(AgentRanking.Describe(rank, order));
         nextRanking = Running + RankingInterval;
     }
 
     /// <summary>Once for as long as it stays so.</summary>
-    void Tell(string turn)
+    void LogRole(string turn)
     {
-        if (turn == toldTurn)
+        if (turn == loggedRole)
             return;
-        toldTurn = turn;
+        loggedRole = turn;
         AgentLog.Turn(logger, turn);
     }
 
@@ -207,12 +207,12 @@ sealed class BackupLoop(
         nextDelta = started + options.Schedule.DeltaInterval;
         var taking = services.Taker.DeltaAsync(after, withHash: false, stopping);
         // It may never end with what nobody else wants.
-        if (await Task.WhenAny(taking, Task.Delay(PromptMax, time, stopping)) != taking)
-            LowPriority.Take(leavesAtOnce: false);
+        if (await Task.WhenAny(taking, Task.Delay(SlowDeltaThreshold, time, stopping)) != taking)
+            LowPriority.Apply(idle: false);
         var delta = await taking;
         // What nobody else wants is enough as long as deltas are prompt with it. Said after each, since threads are
         // made meanwhile.
-        LowPriority.Take(leavesAtOnce: Running - started <= PromptMax);
+        LowPriority.Apply(idle: Running - started <= SlowDeltaThreshold);
         known = null;
         if (delta is not null)
             state.RecordBackup(delta, Running - started);
@@ -238,11 +238,11 @@ sealed class BackupLoop(
     }
 
     /// <summary>Merging may take long, too.</summary>
-    async Task TidyAsync(string folder, CancellationToken stopping)
+    async Task CleanUpAsync(string folder, CancellationToken stopping)
     {
-        if (tidying is { IsCompleted: true } ended)
+        if (cleanupTask is { IsCompleted: true } ended)
         {
-            tidying = null;
+            cleanupTask = null;
             try
             {
                 await ended;
@@ -252,9 +252,9 @@ sealed class BackupLoop(
                 Report(e, 0);
             }
         }
-        if (tidying is not null || Running < nextTidy)
+        if (cleanupTask is not null || Running < nextCleanup)
             return;
-        nextTidy = Running + TidyInterval;
-        tidying = tidy.RunAsync(folder, stopping);
+        nextCleanup = Running + CleanupInterval;
+        cleanupTask = cleanup.RunAsync(folder, stopping);
     }
 }

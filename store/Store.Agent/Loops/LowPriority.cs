@@ -21,31 +21,31 @@ static class LowPriority
     static int awaited;
 
     /// <summary>Until it is disposed of, somebody waits for an answer.</summary>
-    public static IDisposable Answer()
+    public static IDisposable Boost()
     {
         Interlocked.Increment(ref awaited);
-        Take(leavesAtOnce: false);
-        return new Answered();
+        Apply(idle: false);
+        return new Scope();
     }
 
     /// <summary>Best effort: without it the agent works as well, at a higher price.</summary>
-    /// <param name="leavesAtOnce">
+    /// <param name="idle">
     /// A low priority alone keeps a processor for up to a tick, 4 ms, when somebody else wakes. This leaves it at once,
     /// and gets only what nobody else wants: on a busy machine that may be nothing, and then it has to be taken back.
     /// Only root may do that, so nobody else begins it.
     /// </param>
-    public static void Take(bool leavesAtOnce)
+    public static void Apply(bool idle)
     {
-        leavesAtOnce &= Environment.IsPrivilegedProcess && Volatile.Read(ref awaited) == 0;
+        idle &= Environment.IsPrivilegedProcess && Volatile.Read(ref awaited) == 0;
         foreach (var directory in Directory.Exists(Threads) ? Directory.GetDirectories(Threads) : [])
         {
             var thread = int.Parse(Path.GetFileName(directory), CultureInfo.InvariantCulture);
             _ = LibC.SetPriority(LibC.PriorityOfThread, thread, Niceness);
-            _ = LibC.SetPolicy(thread, leavesAtOnce ? LibC.IdlePolicy : LibC.OrdinaryPolicy, 0);
+            _ = LibC.SetPolicy(thread, idle ? LibC.IdlePolicy : LibC.OrdinaryPolicy, 0);
         }
     }
 
-    sealed class Answered : IDisposable
+    sealed class Scope : IDisposable
     {
         public void Dispose() => Interlocked.Decrement(ref awaited);
     }

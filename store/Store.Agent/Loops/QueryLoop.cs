@@ -48,7 +48,7 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
         if (!await call.ResponseStream.MoveNext(stopping))
             return false;
         var query = call.ResponseStream.Current;
-        using var awaited = LowPriority.Answer();
+        using var awaited = LowPriority.Boost();
         using var canceled = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         // The member ends the call when it has all, or wants no more.
         var end = call
@@ -57,7 +57,7 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
             .Unwrap();
         try
         {
-            await AnswerAsync(query, call.RequestStream, canceled.Token);
+            await RespondAsync(query, call.RequestStream, canceled.Token);
         }
         catch (Exception e) when (!canceled.IsCancellationRequested)
         {
@@ -72,7 +72,7 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
         return true;
     }
 
-    async Task AnswerAsync(
+    async Task RespondAsync(
         AgentQuery query,
         IClientStreamWriter<AgentResponse> answer,
         CancellationToken cancellationToken

@@ -15,7 +15,7 @@ sealed class VerificationLoop(
     ILogger logger
 )
 {
-    static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
 
     VerificationResult? last;
@@ -34,7 +34,7 @@ sealed class VerificationLoop(
             await Task.Delay(wait, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stopping.IsCancellationRequested)
                 return;
-            wait = LookInterval;
+            wait = PollInterval;
             try
             {
                 if (state.Status.Turn && await IsDueAsync(state.Status, stopping))
@@ -85,10 +85,12 @@ sealed class VerificationLoop(
             AgentLog.VerificationDeferred(logger, unreadable ?? "");
             return;
         }
-        var told = newest is null ? null : await services.Taker.DeltaAsync(newest.Chain[^1], withHash: true, stopping);
-        var result = await services.RestoreVerifier.RunAsync(folder, told, stopping);
+        var reference = newest is null
+            ? null
+            : await services.Taker.DeltaAsync(newest.Chain[^1], withHash: true, stopping);
+        var result = await services.RestoreVerifier.RunAsync(folder, reference, stopping);
         (last, readOf) = (result, folder);
-        await KeepAsync(folder, result, stopping);
+        await SaveAsync(folder, result, stopping);
         state.SetVerification(result);
         if (result.Problem is null)
             AgentLog.VerificationPassed(logger, result.Revision, result.HashCompared, result.Took.TotalSeconds);
@@ -98,7 +100,7 @@ sealed class VerificationLoop(
 
     /// <summary>Before it is told, so that what was told outlives the agent. Without it the next agent holds a drill
     /// too many.</summary>
-    async Task KeepAsync(string folder, VerificationResult result, CancellationToken stopping)
+    async Task SaveAsync(string folder, VerificationResult result, CancellationToken stopping)
     {
         try
         {

@@ -25,7 +25,7 @@ public sealed class MemberCopy(CopyHead head, AsyncServerStreamingCall<CopyRespo
 /// <summary>What the agent asks of members. Failures are <see cref="BackupException"/>s.</summary>
 public sealed class MemberClient : IDisposable
 {
-    static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     readonly MemberOptions options;
     readonly GrpcChannel channel;
@@ -154,7 +154,7 @@ public sealed class MemberClient : IDisposable
         }
     }
 
-    static DateTime Deadline => DateTime.UtcNow + AnswerMax;
+    static DateTime Deadline => DateTime.UtcNow + RequestTimeout;
 
     async Task<MemberStatus?> TryStatusAsync(Uri endpoint, CancellationToken cancellationToken)
     {
@@ -204,7 +204,7 @@ public sealed class MemberClient : IDisposable
                         is RpcException { StatusCode: StatusCode.Unavailable, Status.DebugException: { } cause }
                 )
             {
-                throw Unreached(cause.GetBaseException(), e.InnerException);
+                throw Unreachable(cause.GetBaseException(), e.InnerException);
             }
             catch (BackupException e)
                 when (!again
@@ -218,7 +218,7 @@ public sealed class MemberClient : IDisposable
         }
     }
 
-    BackupException Unreached(Exception cause, Exception inner) =>
+    BackupException Unreachable(Exception cause, Exception inner) =>
         new(
             BackupFailure.Member,
             cause is BackupException untrusted

@@ -20,7 +20,7 @@ sealed class VerificationStore(IBackupTarget target, BackupKey? key)
                 await target.GetAsync(BackupName.VerificationOf(folder), BytesMax, cancellationToken) is { } content
                 && Open(content) is { Result: { } result } held
                 && held.Folder == folder
-                ? Told(result)
+                ? Sanitize(result)
                 : null;
         }
         catch (BackupException e) when (e.Failure == BackupFailure.Damaged)
@@ -31,7 +31,7 @@ sealed class VerificationStore(IBackupTarget target, BackupKey? key)
 
     /// <summary>People read in a status what is wrong. Without a key, whoever can write to the location could choose
     /// the words.</summary>
-    VerificationResult Told(VerificationResult held) =>
+    VerificationResult Sanitize(VerificationResult held) =>
         held.Problem is not { } problem ? held
         : key is null ? held with { Problem = "the drill failed; the log of the agent that held it says why" }
         : held with { Problem = UntrustedText.Line(problem) };
@@ -64,7 +64,7 @@ sealed class VerificationStore(IBackupTarget target, BackupKey? key)
     StoredVerification? Open(byte[] content)
     {
         var text = SignedJson.Read(content);
-        if (!text.Holds(key))
+        if (!text.Verify(key))
             return null;
         try
         {

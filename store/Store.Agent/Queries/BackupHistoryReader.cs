@@ -21,7 +21,7 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
     {
         var plan = At(wanted.At);
         using var state = await OpenAsync(plan, wanted.Key, wanted.RangeEnd, cancellationToken);
-        var piece = new ContentResponse { At = state.Told(state.History.Newest) };
+        var piece = new ContentResponse { At = state.WithSource(state.History.Newest) };
         foreach (var kvs in InPieces(state.History.Content(wanted.Key, wanted.RangeEnd, new(plan.Until))))
         {
             piece.Kvs.Add(kvs);
@@ -62,7 +62,7 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
             yield return new() { Changes = new() { Changes = { part } } };
         yield return new()
         {
-            Changes = new() { Since = state.Told(first), More = more },
+            Changes = new() { Since = state.WithSource(first), More = more },
         };
     }
 

@@ -49,7 +49,7 @@ sealed class RestoredRange : IDisposable
             var backend = unpacked.History;
             StateRestore.Run(
                 BackendRange.Of(
-                    bucket => backend.Read(bucket).Select(pair => Going(pair, cancellationToken)),
+                    bucket => backend.Read(bucket).Select(pair => ThrowIfCanceled(pair, cancellationToken)),
                     key,
                     rangeEnd
                 ),
@@ -67,7 +67,7 @@ sealed class RestoredRange : IDisposable
     }
 
     /// <summary>The same moment, with where it was read.</summary>
-    public ResolvedRevision Told(ResolvedRevision moment)
+    public ResolvedRevision WithSource(ResolvedRevision moment)
     {
         (moment.Source, moment.Backup) = (Source.Backup, Name);
         return moment;
@@ -81,7 +81,7 @@ sealed class RestoredRange : IDisposable
     }
 
     /// <summary>Whoever asked may be gone before all is read.</summary>
-    static BackendPair Going(BackendPair pair, CancellationToken cancellationToken)
+    static BackendPair ThrowIfCanceled(BackendPair pair, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         return pair;

@@ -19,13 +19,13 @@ public static class FallbackPlan
         CancellationToken cancellationToken
     )
     {
-        var unsound = backups.Where(backup => backup.Id == damagedId).ToList();
-        var sound = failed.Chain.TakeWhile(backup => backup.Id != damagedId).ToList();
-        while (failed.Avoid(unsound, backups) is { } other)
+        var damaged = backups.Where(backup => backup.Id == damagedId).ToList();
+        var intact = failed.Chain.TakeWhile(backup => backup.Id != damagedId).ToList();
+        while (failed.Avoid(damaged, backups) is { } other)
         {
             try
             {
-                foreach (var backup in other.Chain.Except(sound).ToList())
+                foreach (var backup in other.Chain.Except(intact).ToList())
                 {
                     using var read = await UnpackedBackups.OpenAsync(
                         other with
@@ -36,13 +36,13 @@ public static class FallbackPlan
                         scratch,
                         cancellationToken
                     );
-                    sound.Add(backup);
+                    intact.Add(backup);
                 }
                 return other;
             }
             catch (BackupException e) when (e.BackupId is { } id)
             {
-                unsound.AddRange(backups.Where(backup => backup.Id == id));
+                damaged.AddRange(backups.Where(backup => backup.Id == id));
             }
             catch (BackupException)
             {

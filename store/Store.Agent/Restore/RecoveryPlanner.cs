@@ -18,10 +18,10 @@ public static class RecoveryPlanner
             .Where(backups => cluster is null || IsOf(backups.First(), cluster))
             .ToList();
         if (clusters.Count == 0)
-            throw NotThere(content, cluster);
+            throw NotFound(content, cluster);
         if (clusters.Count > 1)
         {
-            var several = clusters.OrderByDescending(Last).Select(backups => Words(content, backups));
+            var several = clusters.OrderByDescending(Last).Select(backups => Describe(content, backups));
             throw new BackupException(
                 BackupFailure.NotRecoverable,
                 $"there are backups of several clusters: {string.Join(", ", several)}; name one with"
@@ -39,7 +39,7 @@ public static class RecoveryPlanner
             );
         return
             target is not RecoveryTarget.Revision
-            && (UnusableSince(content, plan, target) ?? LackingSince(own, plan, target)) is { } newer
+            && (FindUnusableAfter(content, plan, target) ?? FindGapAfter(own, plan, target)) is { } newer
             ? throw new BackupException(
                 newer.Failure,
                 string.Create(
@@ -55,7 +55,7 @@ public static class RecoveryPlanner
     /// <summary>Where newer backups are damaged, or need another key than the given one, people would else get a state
     /// that is weeks old, and take it for the latest.</summary>
     /// <returns>Why a backup of what was written since cannot be used; null for none.</returns>
-    static BackupException? UnusableSince(CatalogContent content, RecoveryPlan plan, RecoveryTarget target)
+    static BackupException? FindUnusableAfter(CatalogContent content, RecoveryPlan plan, RecoveryTarget target)
     {
         var (manifests, last) = (BackupName.ManifestsOf(plan.Chain[0].Folder), (ulong)plan.Until);
         var (from, quietFrom, until) = (
@@ -113,7 +113,7 @@ public static class RecoveryPlanner
     /// being stored, or never was: that happens without anybody's doing, and nothing is missed.
     /// </summary>
     /// <returns>That backups are gone which newer ones go on from; null where none are.</returns>
-    static BackupException? LackingSince(List<Manifest> backups, RecoveryPlan plan, RecoveryTarget target)
+    static BackupException? FindGapAfter(List<Manifest> backups, RecoveryPlan plan, RecoveryTarget target)
     {
         var until = target is RecoveryTarget.Time(var at) ? at : DateTimeOffset.MaxValue;
         var begun = backups.Where(backup => backup.IsFull).Select(full => full.History).ToHashSet();
@@ -159,7 +159,7 @@ public static class RecoveryPlanner
 
     static DateTimeOffset Last(IEnumerable<Manifest> backups) => backups.Max(backup => backup.Time);
 
-    static string Words(CatalogContent content, IGrouping<string, Manifest> cluster) =>
+    static string Describe(CatalogContent content, IGrouping<string, Manifest> cluster) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"{NameOf(content, cluster.First())} (last backed up"
@@ -167,7 +167,7 @@ public static class RecoveryPlanner
                 + $" {cluster.Max(backup => backup.To)})"
         );
 
-    static BackupException NotThere(CatalogContent content, string? cluster) =>
+    static BackupException NotFound(CatalogContent content, string? cluster) =>
         new(
             BackupFailure.NotRecoverable,
             content.Backups.Count > 0

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Store.Storage;
 
 namespace Store.Agent;
@@ -33,11 +32,9 @@ public static class RestoreSpace
         if (disk.FreeBytes is var free && free < needed)
             throw new BackupException(
                 BackupFailure.Full,
-                $"{disk.Directory}: a restore of {MiB(snapshot)} needs {MiB(needed)} here, and {MiB(free)} are"
-                    + $" free; use a volume that is {MiB(needed - free)} larger at least"
+                $"{disk.Directory}: a restore of {ScratchSpace.MiB(snapshot)} needs {ScratchSpace.MiB(needed)} here,"
+                    + $" and {ScratchSpace.MiB(free)} are free; use a volume that is"
+                    + $" {ScratchSpace.MiB(needed - free)} larger at least"
             );
     }
-
-    static string MiB(long bytes) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(bytes / 1048576.0):0} MiB");
 }

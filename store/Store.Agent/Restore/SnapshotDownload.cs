@@ -50,7 +50,7 @@ public sealed class SnapshotDownload(string path, Action<long> sized)
             using var request = options.Request(url);
             using var answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, silence.Token);
             if (answer.StatusCode != HttpStatusCode.OK)
-                throw Refused(name, answer, connections);
+                throw ErrorOf(name, answer, connections);
             if (answer.Content.Headers.ContentLength is { } bytes)
                 sized(bytes);
             await using var body = await answer.Content.ReadAsStreamAsync(silence.Token);
@@ -72,7 +72,7 @@ public sealed class SnapshotDownload(string path, Action<long> sized)
         }
     }
 
-    static BackupException Refused(string name, HttpResponseMessage answer, ServerConnector connections) =>
+    static BackupException ErrorOf(string name, HttpResponseMessage answer, ServerConnector connections) =>
         answer.StatusCode switch
         {
             HttpStatusCode.NotFound or HttpStatusCode.Gone => new(
@@ -91,7 +91,7 @@ public sealed class SnapshotDownload(string path, Action<long> sized)
             ),
             HttpStatusCode.BadRequest => new(
                 BackupFailure.Unreachable,
-                $"{name}: the server answered with status 400{connections.AskFor("https")}"
+                $"{name}: the server answered with status 400{connections.SchemeHint("https")}"
             ),
             var status => new(BackupFailure.Unreachable, $"{name}: the server answered with status {(int)status}"),
         };

@@ -35,7 +35,7 @@ public sealed class ScratchSpace(string folder, long? bytesMax = null)
         return new Part(this, bytes);
     }
 
-    static string MiB(long bytes) =>
+    internal static string MiB(long bytes) =>
         string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(bytes / 1048576.0):0} MiB");
 
     sealed class Part(ScratchSpace space, long bytes) : IDisposable

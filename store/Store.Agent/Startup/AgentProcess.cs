@@ -25,7 +25,7 @@ public static class AgentProcess
     )
     {
         var logger = logging.CreateLogger("Store.Agent");
-        LowPriority.Take(leavesAtOnce: false);
+        LowPriority.Apply(idle: false);
         PrepareScratch(options.ScratchFolder);
         var state = new AgentState();
         AgentMetrics.Observe(state, TimeProvider.System);
@@ -52,16 +52,16 @@ public static class AgentProcess
             try
             {
                 await Task.WhenAll(
-                    UntilOneEnds(
+                    RunThenCancelAsync(
                         new BackupLoop(options, services, state, TimeProvider.System, logger).RunAsync,
                         ending
                     ),
-                    UntilOneEnds(
+                    RunThenCancelAsync(
                         new VerificationLoop(options, services, state, TimeProvider.System, logger).RunAsync,
                         ending
                     ),
-                    UntilOneEnds(new QueryLoop(services, state, TimeProvider.System, logger).RunAsync, ending),
-                    UntilOneEnds(services.UntilKeyIsReplacedAsync, ending)
+                    RunThenCancelAsync(new QueryLoop(services, state, TimeProvider.System, logger).RunAsync, ending),
+                    RunThenCancelAsync(services.WatchKeyFileAsync, ending)
                 );
                 if (!stopping.IsCancellationRequested)
                     AgentLog.KeyReplaced(logger);
@@ -113,7 +113,7 @@ public static class AgentProcess
     /// A loop only ends when it was told to, when another key is to be used, or by a fault. Then all begin anew from
     /// what is at the target.
     /// </summary>
-    static async Task UntilOneEnds(Func<CancellationToken, Task> loop, CancellationTokenSource ending)
+    static async Task RunThenCancelAsync(Func<CancellationToken, Task> loop, CancellationTokenSource ending)
     {
         try
         {
@@ -156,10 +156,10 @@ public static class AgentProcess
         SidecarServer.ListenPlaintextAsync("listen-metrics-urls", options.ListenUrl, application =>
         {
             application.UseOpenTelemetryPrometheusScrapingEndpoint(metrics, null, "/metrics", null, null);
-            application.Run(http => AnswerAsync(http, state, options));
+            application.Run(http => RespondAsync(http, state, options));
         });
 
-    static Task AnswerAsync(HttpContext http, AgentState state, AgentOptions options)
+    static Task RespondAsync(HttpContext http, AgentState state, AgentOptions options)
     {
         switch (http.Request.Path.Value)
         {

@@ -45,21 +45,21 @@ static class ControlEndpoint
                     );
                 }));
         var application = builder.Build();
-        application.Run(http => AnswerAsync(http, state, member.PasswordFile));
+        application.Run(http => RespondAsync(http, state, member.PasswordFile));
         return await SidecarServer.ListenAsync(application, "listen-control-urls", url);
     }
 
     /// <summary>A name would have to be looked up, and could be of several addresses.</summary>
     static IPAddress AddressOf(Uri url) =>
         url.Scheme == Uri.UriSchemeHttps && IPAddress.TryParse(url.DnsSafeHost, out var address)
-            ? EveryFamily(address)
+            ? DualStack(address)
             : throw new BackupException(
                 BackupFailure.Misconfigured,
                 $"--listen-control-urls must be https with an address, such as https://0.0.0.0:2386, not {url}"
             );
 
     /// <summary>0.0.0.0 is every address: a pod may have IPv6 alone.</summary>
-    static IPAddress EveryFamily(IPAddress address) =>
+    static IPAddress DualStack(IPAddress address) =>
         address.Equals(IPAddress.Any) && Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : address;
 
     static SslServerAuthenticationOptions Handshake(string ca, string cert, string key) =>
@@ -75,7 +75,7 @@ static class ControlEndpoint
                     .IsTrusted,
         };
 
-    static Task AnswerAsync(HttpContext http, AgentState state, string? passwordFile)
+    static Task RespondAsync(HttpContext http, AgentState state, string? passwordFile)
     {
         if (http.Request.Path.Value == FullBackupEndpoint.Path && HttpMethods.IsPost(http.Request.Method))
             return FullBackupEndpoint.TakeAsync(http, state, passwordFile);

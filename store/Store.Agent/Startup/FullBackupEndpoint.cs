@@ -23,20 +23,20 @@ static class FullBackupEndpoint
     {
         var after = http.Request.Query["after"].ToString();
         // A page of any site could else ask through the browser of somebody who reaches the agent.
-        var isOfPage = http.Request.Headers.Origin.Count > 0 || http.Request.Headers["Sec-Fetch-Site"].Count > 0;
-        var (code, words) = isOfPage
+        var isFromBrowser = http.Request.Headers.Origin.Count > 0 || http.Request.Headers["Sec-Fetch-Site"].Count > 0;
+        var (code, message) = isFromBrowser
             ? (StatusCodes.Status403Forbidden, "pages in a browser may not ask for backups")
-            : Judge(after, http.Request.Headers.Authorization.ToString(), passwordFile, token);
+            : Authorize(after, http.Request.Headers.Authorization.ToString(), passwordFile, token);
         // Any full backup that is there would do.
         if (code == StatusCodes.Status202Accepted && !http.Request.Query.ContainsKey("after"))
-            (code, words) = (
+            (code, message) = (
                 StatusCodes.Status400BadRequest,
                 "say which full backup is to have a newer one: /full?after=ID, with the id of lastFull in /status"
             );
         if (code == StatusCodes.Status202Accepted)
             state.RequestFull(after, TimeProvider.System.GetUtcNow());
         http.Response.StatusCode = code;
-        return http.Response.WriteAsync(words + "\n");
+        return http.Response.WriteAsync(message + "\n");
     }
 
     /// <summary>Where members speak TLS, requests in clear come from anybody.</summary>
@@ -46,7 +46,12 @@ static class FullBackupEndpoint
         return http.Response.WriteAsync("the agent takes requests over TLS only, where --listen-control-urls says\n");
     }
 
-    static (int Code, string Words) Judge(string after, string authorization, string? passwordFile, string? token)
+    static (int Code, string Describe) Authorize(
+        string after,
+        string authorization,
+        string? passwordFile,
+        string? token
+    )
     {
         try
         {

@@ -110,10 +110,10 @@ public sealed class AzureTarget : ObjectStoreTarget
             ),
             RequestFailedException { Status: not 0 } answer => (
                 KindOf(answer),
-                RequestRetrier.Refusal(answer.Status, answer.ErrorCode)
+                RequestRetrier.DescribeStatus(answer.Status, answer.ErrorCode)
                     + (
                         answer is { Status: (int)HttpStatusCode.BadRequest, ErrorCode: null or "" }
-                            ? Connector.AskFor("https")
+                            ? Connector.SchemeHint("https")
                             : ""
                     )
             ),

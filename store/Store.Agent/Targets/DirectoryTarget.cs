@@ -118,7 +118,8 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
         var folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
         var path = Path.GetFullPath(Path.Combine(folder, name));
         return
-            path.StartsWith(folder == "/" ? folder : folder + "/", StringComparison.Ordinal) && !LeadsOut(path, folder)
+            path.StartsWith(folder == "/" ? folder : folder + "/", StringComparison.Ordinal)
+            && !ContainsLink(path, folder)
             ? path
             : throw new BackupException(
                 BackupFailure.Damaged,
@@ -126,7 +127,7 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
             );
     }
 
-    static bool LeadsOut(string path, string root)
+    static bool ContainsLink(string path, string root)
     {
         for (var at = path; at.Length > root.Length; at = Path.GetDirectoryName(at)!)
         {

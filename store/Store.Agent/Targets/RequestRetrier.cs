@@ -52,7 +52,7 @@ sealed class RequestRetrier(
 
     /// <summary>By the server's code, without any other word of it: who reads a status is not to read what stands at an
     /// address that somebody else has named.</summary>
-    public static string Refusal(int status, string? code) =>
+    public static string DescribeStatus(int status, string? code) =>
         status is >= 200 and < 300 ? NotUnderstood
         : IsCode(code) ? $"{code} ({status})"
         : $"the server answered with status {status}";

@@ -161,7 +161,7 @@ public sealed class S3Target : ObjectStoreTarget
             // S3 names its error in XML. Who does not is something else.
             AmazonServiceException { ErrorCode: nameof(HttpStatusCode.BadRequest) } => (
                 BackupFailure.Unreachable,
-                $"the server answered with status 400{Connector.AskFor("https")}"
+                $"the server answered with status 400{Connector.SchemeHint("https")}"
             ),
             // That one is lost for now. A failure of the place would keep all others from being used, too.
             AmazonServiceException { ErrorCode: "InvalidObjectState" } => (
@@ -180,7 +180,7 @@ public sealed class S3Target : ObjectStoreTarget
             AmazonServiceException { StatusCode: default(HttpStatusCode) } => null,
             AmazonServiceException answer => (
                 KindOf(answer),
-                RequestRetrier.Refusal((int)answer.StatusCode, answer.ErrorCode) + HintOf(answer)
+                RequestRetrier.DescribeStatus((int)answer.StatusCode, answer.ErrorCode) + HintOf(answer)
             ),
             AmazonClientException => (BackupFailure.Unreachable, e.Message),
             _ => null,

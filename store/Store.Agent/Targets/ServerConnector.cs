@@ -18,7 +18,7 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
 
     /// <summary>For the end of a message. A server that wants https hangs up on a request in clear, or answers with
     /// status 400. Empty where that is the scheme already.</summary>
-    public string AskFor(string scheme) =>
+    public string SchemeHint(string scheme) =>
         endpoint is null || endpoint.Scheme == scheme ? "" : $"; should the endpoint be {scheme}://?";
 
     /// <param name="connectMax">Much less than a request may take: an address that nobody answers at is tried
@@ -100,10 +100,10 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
                 // The message names the host, that of its cause does not.
                 HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError => failure.Message
                     + (isNotThere && hostAdvice is not null ? $"; {hostAdvice}" : ""),
-                HttpRequestError.SecureConnectionError => $"TLS fails: {reason}{AskFor("http")}",
-                HttpRequestError.ResponseEnded => reason + AskFor("https"),
+                HttpRequestError.SecureConnectionError => $"TLS fails: {reason}{SchemeHint("http")}",
+                HttpRequestError.ResponseEnded => reason + SchemeHint("https"),
                 // The reason would have what was answered, whatever that is.
-                HttpRequestError.InvalidResponse => "what answers there does not speak HTTP" + AskFor("https"),
+                HttpRequestError.InvalidResponse => "what answers there does not speak HTTP" + SchemeHint("https"),
                 _ => reason,
             }
         );

@@ -10,10 +10,13 @@ namespace Store.Agent;
 /// </summary>
 public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, ScratchSpace scratch, TimeProvider time)
 {
-    /// <param name="told">A backup taken for this drill, with the member's hash. Where nothing was written since the
-    /// last one, or more was since, the newest backup does not end with it; its revision is compared all the same,
-    /// unless compaction has moved on in between.</param>
-    public async Task<VerificationResult> RunAsync(string cluster, Manifest? told, CancellationToken cancellationToken)
+    /// <param name="reference">A backup with the member's hash, taken for this verification. Its revision is compared
+    /// even if the newest backup ends elsewhere, unless a compaction came in between.</param>
+    public async Task<VerificationResult> RunAsync(
+        string cluster,
+        Manifest? reference,
+        CancellationToken cancellationToken
+    )
     {
         var (at, started) = (time.GetUtcNow(), Stopwatch.GetTimestamp());
         var content = await catalog.ReadAsync(cluster, cancellationToken);
@@ -30,11 +33,11 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
         var end = plan.Chain[^1];
         var compared =
             end.KvHash is not null ? end
-            : told is { KvHash: not null }
-            && told.History == end.History
-            && told.Compacted == end.Compacted
-            && told.To <= plan.Until
-                ? told
+            : reference is { KvHash: not null }
+            && reference.History == end.History
+            && reference.Compacted == end.Compacted
+            && reference.To <= plan.Until
+                ? reference
             : null;
         var problem = await FindProblemAsync(plan, compared, cancellationToken);
         return new(

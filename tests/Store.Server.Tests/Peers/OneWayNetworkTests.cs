@@ -126,14 +126,14 @@ public sealed class OneWayNetworkTests : IDisposable
     {
         using var certificate = authority.Sign("peer", null, "m1.example");
         var tls = Dialing(Mutual);
-        Assert.True(tls.Proves(certificate, "https://m1.example:2380"));
-        Assert.False(tls.Proves(certificate, "https://m2.example:2380"));
-        Assert.False(tls.Proves(certificate, "https://[2001:db8::1]:2380"));
-        Assert.False(tls.Proves(null, "https://m1.example:2380"));
-        Assert.True(tls.Proves(null, "http://m1.example:2380"));
+        Assert.True(tls.Authenticates(certificate, "https://m1.example:2380"));
+        Assert.False(tls.Authenticates(certificate, "https://m2.example:2380"));
+        Assert.False(tls.Authenticates(certificate, "https://[2001:db8::1]:2380"));
+        Assert.False(tls.Authenticates(null, "https://m1.example:2380"));
+        Assert.True(tls.Authenticates(null, "http://m1.example:2380"));
         var anyHost = Dialing(Mutual with { SkipClientSanVerification = true });
-        Assert.True(anyHost.Proves(certificate, "https://m2.example:2380"));
-        Assert.False(anyHost.Proves(null, "https://m2.example:2380"));
+        Assert.True(anyHost.Authenticates(certificate, "https://m2.example:2380"));
+        Assert.False(anyHost.Authenticates(null, "https://m2.example:2380"));
 
         static HttpDialer Dialing(TlsOptions options) =>
             new(

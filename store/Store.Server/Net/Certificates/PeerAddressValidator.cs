@@ -32,29 +32,29 @@ static class PeerAddressValidator
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().ToList();
         var addresses = names.SelectMany(name => name.EnumerateIPAddresses()).ToList();
         var hosts = names.SelectMany(name => name.EnumerateDnsNames()).ToList();
-        var whose = $"certificate of \"{certificate.Subject}\"";
+        var subject = $"certificate of \"{certificate.Subject}\"";
         // Unless members have a certificate of its own for the connections that they open.
-        if (options.DialCertFile.Length == 0 && IsForClientsOnly(certificate))
-            return $"{whose}: it is for clients only, and a member's is for servers, too";
+        if (options.DialCertFile.Length == 0 && IsClientOnly(certificate))
+            return $"{subject}: it is for clients only, and a member's is for servers, too";
         if (options.SkipClientSanVerification || (addresses.Count == 0 && hosts.Count == 0))
             return null;
         if (addresses.Contains(from))
             return null;
         foreach (var host in hosts.Where(host => !IsWildcard(host)))
-            if (await HasAsync(host, from, cancellationToken))
+            if (await ResolvesToAsync(host, from, cancellationToken))
                 return null;
         if (
             hosts.Count > 0
-            && await NameOfAsync(from, cancellationToken) is { } name
+            && await ReverseLookupAsync(from, cancellationToken) is { } name
             && hosts.Any(host => Names(host, name))
         )
             return null;
-        return $"{whose}: none of its names"
+        return $"{subject}: none of its names"
             + $" ({string.Join(", ", hosts.Concat(addresses.Select(address => address.ToString())))}) is {from}; let"
             + " members come from there with --peer-skip-client-san-verification";
     }
 
-    static bool IsForClientsOnly(X509Certificate2 certificate) =>
+    static bool IsClientOnly(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is { } purposes
         && !purposes.EnhancedKeyUsages.Cast<Oid>().Any(purpose => purpose.Value is ChainValidator.ServerAuth or Any);
 
@@ -66,7 +66,7 @@ static class PeerAddressValidator
             ? name.EndsWith(host[1..], StringComparison.OrdinalIgnoreCase)
             : name.Equals(host, StringComparison.OrdinalIgnoreCase);
 
-    static async Task<bool> HasAsync(string host, IPAddress address, CancellationToken cancellationToken)
+    static async Task<bool> ResolvesToAsync(string host, IPAddress address, CancellationToken cancellationToken)
     {
         try
         {
@@ -80,7 +80,7 @@ static class PeerAddressValidator
 
     /// <summary>The other way round: for wildcards, and for a host whose name leads to another of its addresses, or is
     /// known only where it comes from. Null without a name.</summary>
-    static async Task<string?> NameOfAsync(IPAddress address, CancellationToken cancellationToken)
+    static async Task<string?> ReverseLookupAsync(IPAddress address, CancellationToken cancellationToken)
     {
         try
         {

@@ -21,7 +21,7 @@ sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger
 
     /// <summary>A handler for requests to one member. Create one for each connection: it keeps the certificates that
     /// were current when it was created.</summary>
-    public SocketsHttpHandler HttpHandler(Uri url) => HttpHandler(url, reason => Rejected(url, reason));
+    public SocketsHttpHandler HttpHandler(Uri url) => HttpHandler(url, reason => LogRejected(url, reason));
 
     /// <summary>Sends one request on a new connection, without retries, and logs TLS failures.</summary>
     /// <returns>The response, and the socket if neither TLS nor a tunnel is on top of it.</returns>
@@ -64,7 +64,7 @@ sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger
     /// the URL. The listener has already checked the CA, revocation, the allowed names and the source address.
     /// </summary>
     /// <param name="certificate">Null if the listener did not require one.</param>
-    public bool Proves(X509Certificate2? certificate, string peerUrl)
+    public bool Authenticates(X509Certificate2? certificate, string peerUrl)
     {
         if (!Uri.TryCreate(peerUrl, UriKind.Absolute, out var url))
             return false;
@@ -106,18 +106,18 @@ sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger
         var cause = failure.GetBaseException().Message;
         if (rejection is not null)
         {
-            Rejected(url, rejection);
+            LogRejected(url, rejection);
             return $"TLS handshake with {url.Authority}: {rejection}";
         }
         // A member rejects a certificate after the handshake and cannot send an alert then. The words are etcd's.
         if (established is SslStream)
-            return RefusedBy(
+            return LogRejectedByPeer(
                 url,
                 "remote error: tls: bad certificate (assumed, because the peer closed the connection right after the"
                     + " TLS handshake; its log has the reason)"
             );
         if (failure.InnerException is AuthenticationException)
-            return $"TLS handshake with {url.Authority}: {RefusedBy(url, cause)}";
+            return $"TLS handshake with {url.Authority}: {LogRejectedByPeer(url, cause)}";
         return Proxies.For(url) is { Address: { } proxy }
             ? $"through the proxy {proxy.Authority}: {cause.TrimEnd('.')}; it must allow CONNECT to {url.Authority},"
                 + " or NO_PROXY must list the member"
@@ -151,13 +151,13 @@ sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger
                 : $"certificate of \"{server.Certificate.Subject}\": not for {url.DnsSafeHost}"
         );
 
-    void Rejected(Uri url, string reason)
+    void LogRejected(Uri url, string reason)
     {
         if (IsNewError(url, reason))
             TlsLog.ConnectionRejected(logger, "peer", url.Authority, "", reason, suppressed: 0);
     }
 
-    string RefusedBy(Uri url, string reason)
+    string LogRejectedByPeer(Uri url, string reason)
     {
         if (IsNewError(url, reason))
             TlsLog.PeerRefused(logger, url.Authority, reason);

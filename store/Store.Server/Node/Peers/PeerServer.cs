@@ -95,7 +95,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
         var certificate = http.Connection.ClientCertificate;
         using var connection = new PeerConnection(network, hello.From, transport.Input, stream);
         await (
-            link?.ServeAcceptedAsync(connection, url => network.Tls.Proves(certificate, url), closed.Token)
+            link?.ServeAcceptedAsync(connection, url => network.Tls.Authenticates(certificate, url), closed.Token)
             ?? connection.RunAsync(() => { }, closed.Token)
         );
     }
