@@ -1,205 +1,155 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace Operator.Core;
 
 /// <summary>The machine-readable cause in conditions, member status, status.blocked and events.</summary>
-/// <remarks>Reasons are numbered in ranges like HTTP status codes: the section determines the
-/// <see cref="ReasonClass"/>. docs/trouble.md lists every reason that needs user action.</remarks>
-[JsonConverter(typeof(LenientEnumConverter<Reason>))]
-public enum Reason
+/// <remarks>A reason is a static field with a <see cref="ReasonInfoAttribute"/>. Those that several features share are
+/// declared here; a feature declares its own in its folder. The default value means that there is no cause.</remarks>
+[JsonConverter(typeof(ReasonConverter))]
+public readonly record struct Reason
 {
-    None = ReasonClass.Settled,
-    AuthDisabled,
-    AuthEnabled,
-    BackupCreated,
-    BackupSucceeded,
-    CertificatesIssued,
-    DriftCorrected,
-    Healthy,
-    MembersReady,
-    QuorumAvailable,
-    Recoverable,
-    RemovedElsewhere,
-    Repaired,
-    ReplacedOnRequest,
-    Restored,
-    ScaledDown,
-    Scheduled,
-    StorageClassChanged,
-    Succeeded,
+    [ReasonInfo(ReasonClass.Settled)]
+    public static readonly Reason DriftCorrected = Named(),
+        Healthy = Named(),
+        MembersReady = Named(),
+        QuorumAvailable = Named(),
+        Repaired = Named(),
+        ScaledDown = Named(),
+        Succeeded = Named();
 
-    AddingMember = ReasonClass.InProgress,
-    AddressPending,
-    Applying,
-    BackupRunning,
-    Bootstrapping,
-    CANotTrustedYet,
-    CARotating,
-    CertificateNotLoaded,
-    CertificatePending,
-    ChangePending,
-    CopyingEtcd,
-    Deleting,
-    DisablingAuth,
-    EnablingAuth,
-    FirstBackup,
-    LearnerCatchingUp,
-    LearnerStarting,
-    MemberNotReady,
-    MemberServes,
-    NoEndpoints,
-    NoLeader,
-    NotAMember,
-    NotObserved,
-    OperationInProgress,
-    PasswordChanging,
-    PodMissing,
-    PodTerminating,
-    ReadinessFailed,
-    RemovingMember,
-    Repairing,
-    Replacing,
-    RestorePending,
-    Restoring,
-    Resuming,
-    Scaling,
-    Starting,
-    StatefulSetMissing,
-    Suspending,
-    SwitchingOver,
-    Updating,
-    VolumeModifying,
-    VolumePending,
-    VolumeResizing,
-    WaitingMinReady,
+    [ReasonInfo(ReasonClass.InProgress)]
+    public static readonly Reason AddingMember = Named(),
+        Applying = Named(),
+        BackupRunning = Named(),
+        Bootstrapping = Named(),
+        Deleting = Named(),
+        MemberNotReady = Named(),
+        NoLeader = Named(),
+        NotAMember = Named(),
+        NotObserved = Named(),
+        OperationInProgress = Named(),
+        PodTerminating = Named(),
+        RemovingMember = Named(),
+        Replacing = Named(),
+        Restoring = Named(),
+        Resuming = Named(),
+        Scaling = Named(),
+        Starting = Named(),
+        StatefulSetMissing = Named(),
+        SwitchingOver = Named(),
+        Updating = Named(),
+        VolumeResizing = Named();
 
-    CARotationPending = ReasonClass.Waiting,
-    FollowingEtcd,
-    OutsideUpdateWindow,
-    Paused,
-    RolloutThrottled,
-    Suspended,
+    [ReasonInfo(ReasonClass.InProgress, Troubleshooting.Backups, GraceSeconds = 300)]
+    public static readonly Reason RestorePending = Named();
 
-    BackupAgentFailed = ReasonClass.Recovering,
-    BackupAgentUnreachable,
-    BackupBehind,
-    BackupDamaged,
-    BackupMissed,
-    BackupNotDeleted,
-    BackupSkipped,
-    CAAmbiguous,
-    DataKept,
-    DiskDamaged,
-    DiskLost,
-    EtcdCopyBehind,
-    Exited,
-    FailoverDelay,
-    MembersDisagree,
-    NodeLost,
-    NoQuorum,
-    NoSuccessor,
-    QuorumAtRisk,
-    Unreachable,
+    [ReasonInfo(ReasonClass.InProgress, Troubleshooting.Pods, GraceSeconds = 300)]
+    public static readonly Reason PodMissing = Named(),
+        ReadinessFailed = Named(),
+        Suspending = Named();
 
-    AccessDenied = ReasonClass.NeedsAction,
-    AgentLoginUnreadable,
-    AwaitingConfirmation,
-    BackupFailed,
-    BackupMisconfigured,
-    BackupMissing,
-    BackupNotCreated,
-    BackupRoleUnknown,
-    BackupTargetDenied,
-    BackupTargetFull,
-    BackupTargetUnreachable,
-    CertificateExpired,
-    CertificateNameDenied,
-    CertificateUntrusted,
-    CertManagerForbidden,
-    CertManagerMissing,
-    CertManagerUnreadable,
-    ChangeReverted,
-    ClockAhead,
-    ClusterIdConflict,
-    ContainerFailed,
-    Corrupt,
-    CrashLooping,
-    EtcdCopyFailed,
-    EtcdCredentialsRejected,
-    EtcdUnreachable,
-    Failed,
-    ForeignMember,
-    ImagePullFailed,
-    InvalidSchedule,
-    InvalidSpec,
-    LockedOut,
-    LoginSecretUnreadable,
-    ManualHealing,
-    MemoryFull,
-    MountFailed,
-    NoSpace,
-    NothingToBackUp,
-    ObjectRejected,
-    ObjectUnreadable,
-    PodMonitorUnreadable,
-    PodRejected,
-    ProvisioningFailed,
-    QuorumLost,
-    QuotaExceeded,
-    ReconcileFailed,
-    ResourceConflict,
-    RestoreFailed,
-    RolledBack,
-    RootPasswordUnusable,
-    RootSecretKeyMissing,
-    RootSecretMissing,
-    RootSecretUnreadable,
-    SecretDeleting,
-    SecretInvalid,
-    SecretMissing,
-    SecretsUnreadable,
-    SeedLost,
-    StatusLost,
-    StorageUnchangeable,
-    Unschedulable,
-    UpdateFailed,
-    VerificationFailed,
-    VolumeDeleting,
-    VolumesKept,
+    [ReasonInfo(ReasonClass.InProgress, Troubleshooting.Spec, GraceSeconds = 300)]
+    public static readonly Reason NoEndpoints = Named();
+
+    [ReasonInfo(ReasonClass.Waiting)]
+    public static readonly Reason FollowingEtcd = Named(),
+        OutsideUpdateWindow = Named(),
+        Paused = Named(),
+        RolloutThrottled = Named(),
+        Suspended = Named();
+
+    [ReasonInfo(ReasonClass.Recovering)]
+    public static readonly Reason DataKept = Named(),
+        DiskDamaged = Named(),
+        DiskLost = Named(),
+        Exited = Named(),
+        NodeLost = Named();
+
+    [ReasonInfo(ReasonClass.Recovering, Troubleshooting.Quorum, GraceSeconds = 300)]
+    public static readonly Reason MembersDisagree = Named(),
+        NoQuorum = Named(),
+        QuorumAtRisk = Named(),
+        Unreachable = Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Backups)]
+    public static readonly Reason BackupFailed = Named(),
+        BackupMissing = Named(),
+        Failed = Named(),
+        RestoreFailed = Named();
+
+    // Waiting does not help.
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Backups, GraceSeconds = 0)]
+    public static readonly Reason AwaitingConfirmation = Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Pods)]
+    public static readonly Reason ContainerFailed = Named(),
+        CrashLooping = Named(),
+        ImagePullFailed = Named(),
+        PodRejected = Named(),
+        QuotaExceeded = Named();
+
+    // spec.update.memberTimeoutSeconds has already passed.
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Pods, GraceSeconds = 0)]
+    public static readonly Reason RolledBack = Named(),
+        UpdateFailed = Named();
+
+    // CSI drivers report errors that succeed on retry.
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Pods, GraceSeconds = 60)]
+    public static readonly Reason MountFailed = Named();
+
+    // An autoscaler may be adding a node.
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Pods, GraceSeconds = 120)]
+    public static readonly Reason Unschedulable = Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Quorum)]
+    public static readonly Reason ClusterIdConflict = Named(),
+        QuorumLost = Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Security)]
+    public static readonly Reason AccessDenied = Named(),
+        SecretInvalid = Named(),
+        SecretMissing = Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Spec)]
+    public static readonly Reason ChangeReverted = Named(),
+        ObjectRejected = Named(),
+        ObjectUnreadable = Named(),
+        ReconcileFailed = Named(),
+        ResourceConflict = Named();
+
+    // Waiting does not help.
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Spec, GraceSeconds = 0)]
+    public static readonly Reason InvalidSpec = Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Storage)]
+    public static readonly Reason Corrupt = Named(),
+        MemoryFull = Named(),
+        NoSpace = Named(),
+        VolumeDeleting = Named();
+
+    // CSI drivers report errors that succeed on retry.
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Storage, GraceSeconds = 60)]
+    public static readonly Reason ProvisioningFailed = Named();
+
+    readonly string? name;
+
+    Reason(string? name) => this.name = name == "None" ? null : name;
+
+    /// <summary>In a field initializer, the reason gets the name of the field.</summary>
+    public static Reason Named([CallerMemberName] string? name = null) => new(name);
+
+    public bool IsAnyOf(params ReadOnlySpan<Reason> reasons) => reasons.Contains(this);
+
+    public override string ToString() => name ?? "None";
 }
 
-/// <summary>Determines the requeue interval, the event type, and Reconciling versus Stalled.</summary>
-public enum ReasonClass
+sealed class ReasonConverter : JsonConverter<Reason>
 {
-    /// <summary>The desired state is reached.</summary>
-    Settled = 0,
+    public override Reason Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        Reason.Named(reader.GetString());
 
-    /// <summary>A normal change is in progress.</summary>
-    InProgress = 1000,
-
-    /// <summary>The spec or the operator's configuration asks to wait, possibly for days.</summary>
-    Waiting = 2000,
-
-    /// <summary>A fault that the operator or Kubernetes is expected to repair.</summary>
-    Recovering = 3000,
-
-    /// <summary>A fault that persists until a user acts.</summary>
-    NeedsAction = 4000,
-}
-
-public static class Reasons
-{
-    extension(Reason reason)
-    {
-        public ReasonClass Class => (ReasonClass)((int)reason / 1000 * 1000);
-
-        /// <summary>Whether its events are warnings.</summary>
-        public bool IsFault => reason.Class is ReasonClass.Recovering or ReasonClass.NeedsAction;
-
-        /// <summary>Whether it can end at any moment without a watch event, and must be polled.</summary>
-        public bool IsTransient => reason.Class is ReasonClass.InProgress or ReasonClass.Recovering;
-    }
-
-    /// <summary>Kubernetes' condition type holds the reason as a string.</summary>
-    public static Reason Of(k8s.Models.V1Condition? condition) => LenientEnumConverter<Reason>.Parse(condition?.Reason);
+    public override void Write(Utf8JsonWriter writer, Reason value, JsonSerializerOptions options) =>
+        writer.WriteStringValue(value.ToString());
 }

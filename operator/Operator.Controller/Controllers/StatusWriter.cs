@@ -59,7 +59,7 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
         if (Changed(cluster, status, ConditionTypes.AuthReady) is { Status: not "Unknown" } auth)
             RecordEvents(cluster, auth);
         if (cluster.Status?.Auth is not null && status.Auth is null)
-            events.Record(cluster, Reason.AuthDisabled, "authentication is off");
+            events.Record(cluster, AuthReasons.AuthDisabled, "authentication is off");
     }
 
     void RecordEvents(StoreCluster cluster, V1Condition condition) =>

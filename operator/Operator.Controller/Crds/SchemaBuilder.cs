@@ -147,7 +147,7 @@ static class SchemaBuilder
     static JsonObject OfType(Type declared)
     {
         var type = Nullable.GetUnderlyingType(declared) ?? declared;
-        if (type == typeof(string) || type.IsEnum)
+        if (type == typeof(string) || type.IsEnum || type == typeof(Reason))
             return new JsonObject { ["type"] = "string" };
         if (type == typeof(bool))
             return new JsonObject { ["type"] = "boolean" };

@@ -54,7 +54,7 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
             select ((double?)same.Count(), new[] { same.Key.Role, same.Key.State })
         );
         gauges.Add("cluster_blocked", "1 for each reason in status.blocked", ["reason"], cluster =>
-            from reason in (cluster.Status?.Blocked ?? []).Select(blocked => blocked.Reason).Distinct()
+            from reason in (cluster.Status?.Blocked ?? []).Select(blocked => blocked.Reason).Intersect(Reasons.All.Keys)
             select ((double?)1, new[] { reason.ToString() })
         );
         gauges.Add("cluster_condition", "1 for the status of a condition, 0 for others", ["type", "status"], cluster =>

@@ -136,16 +136,16 @@ sealed class CertificateObserver(KubeApi api)
         error.Status switch
         {
             HttpStatusCode.NotFound => (
-                Reason.CertManagerMissing,
+                TlsReasons.CertManagerMissing,
                 "this Kubernetes does not serve certificates.cert-manager.io/v1; install cert-manager, with"
                     + " its CustomResourceDefinitions"
             ),
             HttpStatusCode.Forbidden => (
-                Reason.CertManagerForbidden,
+                TlsReasons.CertManagerForbidden,
                 "the operator may not make certificates of cert-manager; set the chart's value"
                     + $" rbac.certManager to true: {error.Detail}"
             ),
-            _ => (Reason.CertManagerUnreadable, $"the Certificates cannot be read: {error}"),
+            _ => (TlsReasons.CertManagerUnreadable, $"the Certificates cannot be read: {error}"),
         };
 
     List<V1Secret> Known(ObjectKey cluster, IEnumerable<V1Secret> read)

@@ -12,7 +12,7 @@ static class AuthReadyCondition
         if (diagnosis.InvalidSpec is { } invalid)
             return ConditionValue.Unknown(Reason.InvalidSpec, invalid);
         if (auth.IsLockedOut)
-            return ConditionValue.False(Reason.LockedOut, AuthRules.Locked(view, auth));
+            return ConditionValue.False(AuthReasons.LockedOut, AuthRules.Locked(view, auth));
         if (AuthRules.Unusable(view, auth) is { } unusable)
             return ConditionValue.False(unusable.Reason, unusable.Message);
         if (view.Formed && Disagreement(auth) is { } disagreement)
@@ -23,18 +23,18 @@ static class AuthReadyCondition
                 view.Formed ? "no quorum could be asked" : "the cluster has not formed yet"
             );
         if (!view.Spec.WantsAuth)
-            return ConditionValue.False(Reason.DisablingAuth, "authentication is disabled after a rolling update");
+            return ConditionValue.False(AuthReasons.DisablingAuth, "authentication is disabled after a rolling update");
         if (!enabled || auth.ClientUserLacksRole)
-            return ConditionValue.False(Reason.EnablingAuth, "authentication is being turned on");
+            return ConditionValue.False(AuthReasons.EnablingAuth, "authentication is being turned on");
         if (AuthRules.RoleUnknown(auth.Agents) is { } unknown)
             return ConditionValue.False(unknown.Reason, unknown.Message);
         return view.Status.Auth?.RootSecretVersion == auth.Root!.Version && auth.LoggedInAs == LoginUser.Operator
             ? ConditionValue.True(
-                Reason.AuthEnabled,
+                AuthReasons.AuthEnabled,
                 $"root was given the password in Secret {view.Spec.Auth!.RootSecret!.Name}"
             )
             : ConditionValue.False(
-                Reason.PasswordChanging,
+                AuthReasons.PasswordChanging,
                 $"root has yet to get the password in Secret {view.Spec.Auth!.RootSecret!.Name}"
             );
     }

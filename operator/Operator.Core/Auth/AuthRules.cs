@@ -11,7 +11,7 @@ static class AuthRules
             { Spec.WantsAuth: false } or { Auth: null } => null,
             { Auth.LoginSecretUnread: { } error } view => view.Formed
                 ? null
-                : new Decision.Halt(Reason.LoginSecretUnreadable, Unread(view, error)),
+                : new Decision.Halt(AuthReasons.LoginSecretUnreadable, Unread(view, error)),
             { Status.Auth: null } => new TakeAuth(),
             { Auth.LoginSecretUid: null } => new CreateLogin(SystemUser.Operator),
             _ => null,
@@ -34,7 +34,7 @@ static class AuthRules
         if (diagnosis.View.Auth is not { } auth)
             return null;
         if (auth is { Enabled: true, LoggedInAs: LoginUser.None })
-            return auth.IsLockedOut ? new Decision.Halt(Reason.LockedOut, Locked(diagnosis.View, auth)) : null;
+            return auth.IsLockedOut ? new Decision.Halt(AuthReasons.LockedOut, Locked(diagnosis.View, auth)) : null;
         // Before root's Secret is checked: if all Secrets were deleted, only the current session can set the passwords.
         if (
             diagnosis.View.Spec.WantsAuth
@@ -50,7 +50,7 @@ static class AuthRules
     public static Decision.Decline? Unstartable(ClusterView view) =>
         view is { Spec.WantsAuth: true, Auth.LoginSecretUid: null }
             ? new Decision.Decline(
-                Reason.LoginSecretUnreadable,
+                AuthReasons.LoginSecretUnreadable,
                 $"members need Secret {SystemUser.Operator.SecretOf(view.Name)} to start; see the condition AuthReady"
             )
             : null;
@@ -60,7 +60,7 @@ static class AuthRules
     {
         if (view.Spec.WantsAuth && auth.Root is { Version: null } root)
             return new Decision.Decline(root.Reason, root.Message);
-        return auth.LoginSecretUnread is { } error ? new(Reason.LoginSecretUnreadable, Unread(view, error)) : null;
+        return auth.LoginSecretUnread is { } error ? new(AuthReasons.LoginSecretUnreadable, Unread(view, error)) : null;
     }
 
     static string Unread(ClusterView view, string error) =>
@@ -89,7 +89,7 @@ static class AuthRules
             return agents.SecretUid is { } unused ? new DeleteLogin(SystemUser.Agents, unused) : null;
         if (agents.SecretUnread is { } error)
             return new Decision.Decline(
-                Reason.AgentLoginUnreadable,
+                AuthReasons.AgentLoginUnreadable,
                 $"the operator cannot read its Secret {SystemUser.Agents.SecretOf(view.Name)}, with which backup"
                     + $" agents log in: {error}"
             );
@@ -110,7 +110,7 @@ static class AuthRules
     public static Decision.Decline? RoleUnknown(AgentAccess agents) =>
         agents.WithoutRole.Count > 0
             ? new Decision.Decline(
-                Reason.BackupRoleUnknown,
+                AuthReasons.BackupRoleUnknown,
                 $"backup agents get no login while a member does not know the role {SystemUser.BackupRole}:"
                     + $" {string.Join(", ", agents.WithoutRole)}; every version of the store knows it, so see what runs"
                     + " there"

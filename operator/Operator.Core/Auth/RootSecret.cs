@@ -19,18 +19,18 @@ public sealed record RootSecret(string? Version, Reason Reason = default, string
         (RootSecret, string?) Unusable(Reason reason, string message) => (new(null, reason, message), null);
         if (secret is null)
             return Unusable(
-                Reason.RootSecretMissing,
+                AuthReasons.RootSecretMissing,
                 $"Secret {wanted.Name} does not exist; make it with root's password under the key {wanted.Key}:"
                     + $" kubectl create secret generic {wanted.Name} -n {@namespace} --from-literal={wanted.Key}=..."
             );
         if (secret.Data is null || !secret.Data.TryGetValue(wanted.Key, out var bytes))
             return Unusable(
-                Reason.RootSecretKeyMissing,
+                AuthReasons.RootSecretKeyMissing,
                 $"Secret {wanted.Name} has no key {wanted.Key}; add it, or name another in spec.auth.rootSecretRef.key"
             );
         if (Decode(bytes) is not { Length: > 0 } password)
             return Unusable(
-                Reason.RootPasswordUnusable,
+                AuthReasons.RootPasswordUnusable,
                 $"the key {wanted.Key} of Secret {wanted.Name} is empty, or holds a line break or another"
                     + " character that cannot be typed; make the Secret with --from-literal"
             );
@@ -40,7 +40,7 @@ public sealed record RootSecret(string? Version, Reason Reason = default, string
     public static RootSecret Unreadable(SecretKeyReference wanted, string @namespace, string error) =>
         new(
             null,
-            Reason.RootSecretUnreadable,
+            AuthReasons.RootSecretUnreadable,
             $"the operator cannot read Secret {wanted.Name}; add {@namespace} to the chart's rbac.secretNamespaces, or"
                 + $" bind the ClusterRole store-operator-secrets to the operator's ServiceAccount there: {error}"
         );

@@ -58,9 +58,9 @@ public sealed record AgentReport
     /// <summary>Of the failures those that keep an agent from seeing what there is.</summary>
     static readonly Reason[] Blinding =
     [
-        Reason.BackupTargetUnreachable,
-        Reason.BackupTargetDenied,
-        Reason.BackupMisconfigured,
+        BackupReasons.BackupTargetUnreachable,
+        BackupReasons.BackupTargetDenied,
+        BackupReasons.BackupMisconfigured,
         Reason.Unreachable,
     ];
 
@@ -173,13 +173,13 @@ public sealed record AgentFailure(DateTimeOffset At, string Failure, string Mess
     public Reason Reason =>
         Failure switch
         {
-            "Denied" => Reason.BackupTargetDenied,
-            "Full" => Reason.BackupTargetFull,
-            "Damaged" or "NotRecoverable" => Reason.BackupDamaged,
-            "Misconfigured" => Reason.BackupMisconfigured,
+            "Denied" => BackupReasons.BackupTargetDenied,
+            "Full" => BackupReasons.BackupTargetFull,
+            "Damaged" or "NotRecoverable" => BackupReasons.BackupDamaged,
+            "Misconfigured" => BackupReasons.BackupMisconfigured,
             "Member" => Reason.Unreachable,
-            "Fault" => Reason.BackupAgentFailed,
-            _ => Reason.BackupTargetUnreachable,
+            "Fault" => BackupReasons.BackupAgentFailed,
+            _ => BackupReasons.BackupTargetUnreachable,
         };
 }
 

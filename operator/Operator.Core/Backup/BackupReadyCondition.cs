@@ -32,11 +32,11 @@ static class BackupReadyCondition
         if (until is null)
             return heard
                 ? Nothing(view)
-                : ConditionValue.Unknown(Reason.BackupAgentUnreachable, "no backup agent answers");
+                : ConditionValue.Unknown(BackupReasons.BackupAgentUnreachable, "no backup agent answers");
         // Nobody can say how long ago that was.
         if (view.IsAhead(until))
             return ConditionValue.False(
-                Reason.ClockAhead,
+                BackupReasons.ClockAhead,
                 $"the backups are said to reach until {until:u}, which is still to come: set the clocks of the"
                     + " members' nodes right, or of the operator's"
             );
@@ -44,15 +44,15 @@ static class BackupReadyCondition
             return Behind(view, backup, until.Value, heard);
         if (FailedDrill(view) is { } drill)
             return ConditionValue.False(
-                Reason.VerificationFailed,
+                BackupReasons.VerificationFailed,
                 $"the newest backup was restored for practice at {drill.Time:u} and failed: {drill.Message}"
             );
         return heard
             ? ConditionValue.True(
-                Reason.Recoverable,
+                BackupReasons.Recoverable,
                 $"what was acknowledged more than {Lifetime.Words(backup.RecoveryPointSeconds)} ago can be restored"
             )
-            : ConditionValue.Unknown(Reason.BackupAgentUnreachable, "no backup agent answers");
+            : ConditionValue.Unknown(BackupReasons.BackupAgentUnreachable, "no backup agent answers");
     }
 
     /// <summary>Agents go on with the key that they have read, and do not miss its Secret until they restart.</summary>
@@ -77,7 +77,9 @@ static class BackupReadyCondition
         until is not null
         && view.Backup.Agents.Count > 0
         && view.Backup.Agents.Values.All(agent =>
-            agent.LastFailure is { Reason: Reason.BackupMisconfigured } failure && failure.At.UtcDateTime > until
+            agent.LastFailure is { } failure
+            && failure.Reason == BackupReasons.BackupMisconfigured
+            && failure.At.UtcDateTime > until
         )
             ? view.Backup.Agents.LastFailure()
             : null;
@@ -88,7 +90,7 @@ static class BackupReadyCondition
                 failure.Reason,
                 $"nothing is backed up: {AgentContainer.Words(view.Spec.Backup!, failure)}"
             )
-            : ConditionValue.Unknown(Reason.FirstBackup, "the first full backup is being taken");
+            : ConditionValue.Unknown(BackupReasons.FirstBackup, "the first full backup is being taken");
 
     static ConditionValue Behind(ClusterView view, BackupSpec backup, DateTime until, bool heard)
     {
@@ -96,10 +98,10 @@ static class BackupReadyCondition
             $"nothing later than {until:u} can be restored, which is more than recoveryPointSeconds"
             + $" ({backup.RecoveryPointSeconds}) ago";
         if (!heard)
-            return ConditionValue.False(Reason.BackupAgentUnreachable, $"{behind}, and no backup agent answers");
+            return ConditionValue.False(BackupReasons.BackupAgentUnreachable, $"{behind}, and no backup agent answers");
         return view.Backup.Agents.LastFailure() is { } failure && failure.At.UtcDateTime > until
             ? ConditionValue.False(failure.Reason, $"{behind}: {AgentContainer.Words(backup, failure)}")
-            : ConditionValue.False(Reason.BackupBehind, behind);
+            : ConditionValue.False(BackupReasons.BackupBehind, behind);
     }
 
     /// <summary>A full backup that is newer than the drill is another one than that which failed. That another agent's

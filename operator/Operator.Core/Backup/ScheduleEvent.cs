@@ -30,7 +30,7 @@ public sealed record ScheduleEvent(Reason Reason, string Note)
                 : new[]
                 {
                     new ScheduleEvent(
-                        Reason.BackupCreated,
+                        BackupReasons.BackupCreated,
                         $"StoreBackup {made} was made, for {now.LastScheduleTime:u}"
                     ),
                 },
@@ -41,18 +41,20 @@ public sealed record ScheduleEvent(Reason Reason, string Note)
 
     static ScheduleEvent Ended(StoreBackup backup) =>
         backup.Status!.Phase == StoreBackupStatus.Succeeded
-            ? new(Reason.BackupSucceeded, $"StoreBackup {backup.Metadata.Name} succeeded")
+            ? new(BackupReasons.BackupSucceeded, $"StoreBackup {backup.Metadata.Name} succeeded")
             : new(Reason.BackupFailed, $"StoreBackup {backup.Metadata.Name} failed: {backup.Status.Message}");
 
     /// <summary>A retry can fail with a different message each time, which is not a new event.</summary>
     static bool IsNews(V1Condition said, V1Condition? last) =>
-        Reasons.Of(said) switch
-        {
-            Reason.Scheduled => false,
-            var reason when reason != Reasons.Of(last) => true,
-            Reason.BackupNotCreated or Reason.BackupNotDeleted => false,
-            _ => said.Message != last?.Message,
-        };
+        Reasons.Of(said) is var reason
+        && reason != BackupReasons.Scheduled
+        && (
+            reason != Reasons.Of(last)
+            || (
+                said.Message != last?.Message
+                && !reason.IsAnyOf(BackupReasons.BackupNotCreated, BackupReasons.BackupNotDeleted)
+            )
+        );
 
     static ScheduleEvent Told(V1Condition said) => new(Reasons.Of(said), said.Message);
 

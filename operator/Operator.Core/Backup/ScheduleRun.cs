@@ -56,10 +56,10 @@ public sealed record ScheduleRun(
         return
             undeleted is not null
             && run is { Delete: not null, Status.Conditions: [var only] }
-            && Reasons.Of(only) == Reason.Scheduled
+            && Reasons.Of(only) == BackupReasons.Scheduled
             ? run.Say(
                 schedule,
-                ConditionValue.True(Reason.BackupNotDeleted, undeleted),
+                ConditionValue.True(BackupReasons.BackupNotDeleted, undeleted),
                 now,
                 run.Status.NextScheduleTime
             )
@@ -98,7 +98,7 @@ public sealed record ScheduleRun(
         if (BackupRun.NothingToBackUp(schedule.Spec.Cluster, cluster) is { } nothing)
             return (rest with { Status = idle, Again = rest.Again ?? RestWithoutCluster }).Say(
                 schedule,
-                ConditionValue.False(Reason.NothingToBackUp, nothing),
+                ConditionValue.False(BackupReasons.NothingToBackUp, nothing),
                 now,
                 next: null
             );
@@ -133,7 +133,7 @@ public sealed record ScheduleRun(
     {
         var before = schedule.Status ?? new StoreBackupScheduleStatus();
         var value = ConditionValue.False(
-            Reason.BackupNotCreated,
+            BackupReasons.BackupNotCreated,
             $"StoreBackup {wanted.Metadata.Name} could not be made: {why}"
         );
         return before with
@@ -161,7 +161,7 @@ public sealed record ScheduleRun(
                 times,
                 now,
                 ConditionValue.True(
-                    Reason.BackupMissed,
+                    BackupReasons.BackupMissed,
                     $"{due:u} was missed: no operator looked within {deadline} s (startingDeadlineSeconds)"
                 )
             );
@@ -171,7 +171,7 @@ public sealed record ScheduleRun(
                 times,
                 now,
                 ConditionValue.True(
-                    Reason.BackupSkipped,
+                    BackupReasons.BackupSkipped,
                     $"{due:u} was skipped: StoreBackup {before.Metadata.Name} is still under way"
                         + $" ({before.Status?.Message ?? "nobody has looked at it"})"
                 )
@@ -272,12 +272,12 @@ public sealed record ScheduleRun(
         times = null;
         if (zone is null)
             return ConditionValue.False(
-                Reason.InvalidSchedule,
+                BackupReasons.InvalidSchedule,
                 $"spec.timeZone is \"{schedule.Spec.TimeZone}\", which the operator does not know; write an"
                     + " IANA name such as Europe/Lisbon, or UTC"
             );
         (times, var wrong) = CronTimes.Parse(schedule.Spec.Schedule, zone);
-        return wrong is null ? null : ConditionValue.False(Reason.InvalidSchedule, wrong);
+        return wrong is null ? null : ConditionValue.False(BackupReasons.InvalidSchedule, wrong);
     }
 
     /// <summary>Until the next time.</summary>
@@ -292,7 +292,7 @@ public sealed record ScheduleRun(
             return waiting.Say(
                 schedule,
                 ConditionValue.False(
-                    Reason.InvalidSchedule,
+                    BackupReasons.InvalidSchedule,
                     $"spec.schedule {schedule.Spec.Schedule} names no time in the future"
                 ),
                 now,
@@ -301,7 +301,7 @@ public sealed record ScheduleRun(
         var kept = Create is null ? Kept(schedule) : null;
         return waiting.Say(
             schedule,
-            said ?? kept ?? ConditionValue.True(Reason.Scheduled, "the next one is taken at nextScheduleTime"),
+            said ?? kept ?? ConditionValue.True(BackupReasons.Scheduled, "the next one is taken at nextScheduleTime"),
             now,
             next
         );
@@ -312,7 +312,7 @@ public sealed record ScheduleRun(
         schedule.Status?.InForce == Status.InForce
         && schedule.Status?.LastScheduleTime == Status.LastScheduleTime
         && Conditions.Find(schedule.Status?.Conditions, ScheduledCondition) is { } before
-        && Reasons.Of(before) is Reason.BackupSkipped or Reason.BackupMissed
+        && Reasons.Of(before).IsAnyOf(BackupReasons.BackupSkipped, BackupReasons.BackupMissed)
             ? new ConditionValue(before.Status, Reasons.Of(before), before.Message)
             : null;
 

@@ -49,7 +49,7 @@ static class BootstrapRules
     static Decision.Halt? LeftByRepair(ClusterView view) =>
         RetainedData.Of(view, repaired: true).FirstOrDefault(data => !IsLeftAlone(view.Spec, data)) is { } left
             ? new Decision.Halt(
-                Reason.VolumesKept,
+                BootstrapReasons.VolumesKept,
                 $"volumes of cluster {left.Mark.ClusterId} are kept"
                     + $" ({string.Join(", ", left.Members.Select(member => member.Claim))}). A StoreRestore had it"
                     + " go on without them, and the volume that it went on with is gone. "
@@ -67,7 +67,7 @@ static class BootstrapRules
         return claims.Count == 0
             ? null
             : new Decision.Halt(
-                Reason.VolumesKept,
+                BootstrapReasons.VolumesKept,
                 "volume claims have the names of this cluster's, and not its labels, by which the operator finds them."
                     + $" Run kubectl label pvc {string.Join(' ', claims.Select(claim => claim.Name))}"
                     + $" -n {view.Namespace} --overwrite {Labels.ManagedByOperator} {Labels.Cluster}={view.Name}."
@@ -89,7 +89,7 @@ static class BootstrapRules
             return null;
         var former = FormerMember(claims[0]);
         return new Decision.Halt(
-            Reason.VolumesKept,
+            BootstrapReasons.VolumesKept,
             $"volume claim {claims[0].Name} was copied from that of {former}. Only a member of that name finds the data"
                 + $" on its volume. To use it, make claim data-{former}-0 for it instead, and apply the StoreCluster"
                 + " that it belongs to. This one can begin with a backup of that (spec.bootstrap.restore). To start"
@@ -130,7 +130,7 @@ static class BootstrapRules
         if (claims.Count == 0 || view.Spec.Bootstrap is { Restore: not null } or { Etcd: not null })
             return null;
         return new Decision.Halt(
-            Reason.VolumesKept,
+            BootstrapReasons.VolumesKept,
             "volume claims have the names of this cluster's, and do not say whose data they hold. Each has to have the"
                 + " volume that the claim of its name had before: a member finds no other's data. To go on with that"
                 + $" data, run kubectl annotate pvc {string.Join(' ', claims.Select(claim => claim.Name))}"
@@ -145,7 +145,7 @@ static class BootstrapRules
         // It took etcd's place once, perhaps for a trial, and etcd has gone on since.
         if (kept.Formed && view.Spec.Bootstrap?.Etcd is { SwitchOver: false })
             return new Decision.Halt(
-                Reason.VolumesKept,
+                BootstrapReasons.VolumesKept,
                 $"volumes of cluster {kept.Mark.ClusterId ?? "that took etcd's place before"} are kept"
                     + $" ({string.Join(", ", kept.Members.Select(member => member.Claim))}). "
                     + "To go on with them, set spec.bootstrap.etcd.switchOver: true. To copy etcd anew and keep"
@@ -212,13 +212,13 @@ static class BootstrapRules
             return new TakeUp(kept);
         if (diagnosis.Members.Any(HasJoined))
             return new Decision.Halt(
-                Reason.StatusLost,
+                BootstrapReasons.StatusLost,
                 "members exist that have joined a cluster; waiting for one of them to answer instead of"
                     + " forming another cluster"
             );
         if (view.Status.Restoration is null && RestoreSource.Of(view) is null && diagnosis.Members.Any(IsRestoring))
             return new Decision.Halt(
-                Reason.StatusLost,
+                BootstrapReasons.StatusLost,
                 $"epoch {view.Epoch} began with a StoreRestore that is gone, as is what status said of it;"
                     + " nothing is formed in its place. Make another StoreRestore, with from and backupSetID"
             );
@@ -231,7 +231,7 @@ static class BootstrapRules
             return left;
         if (seed.Set is null && ClaimState.IsDisposable(view, seed.Claim))
             return new Decision.Halt(
-                Reason.VolumePending,
+                BootstrapReasons.VolumePending,
                 $"volume claim {seed.Name.Claim} never had a volume, and is made anew"
             );
         if (seed.Set is null)

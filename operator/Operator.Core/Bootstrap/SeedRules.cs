@@ -28,7 +28,7 @@ static class SeedRules
             return null;
         if (!HasNeverServed(pod, volume))
             return new Decision.Halt(
-                Reason.SeedLost,
+                BootstrapReasons.SeedLost,
                 $"{loss.Message}. {seed.Name} may have served before, so nothing begins beside its volume."
                     + $" Bring the node back; or, if nobody needs what was written, delete StoreCluster {view.Name}"
                     + $" and volume claim {volume.Metadata.Name}, and apply the StoreCluster again"

@@ -32,13 +32,13 @@ static class HealingRules
         var (healing, due) = (diagnosis.View.Spec.Healing, lost.Loss!.DueAt(diagnosis.View.Spec.Healing));
         if (healing.Mode == HealingSpec.Manual)
             return new Decision.Decline(
-                Reason.ManualHealing,
+                MembershipReasons.ManualHealing,
                 $"{lost.Loss!.Message}; spec.healing.mode is Manual, so {lost.Name} is not replaced until you"
                     + $" run kubectl storecluster replace-member {diagnosis.View.Name} {lost.Name}"
             );
         if (diagnosis.View.ObservedAt < due)
             return new Decision.Decline(
-                Reason.FailoverDelay,
+                MembershipReasons.FailoverDelay,
                 $"{lost.Loss!.Message}; {Until(diagnosis.View, lost, due)}"
             );
         return Endangered(diagnosis, lost) is { } danger

@@ -21,7 +21,7 @@ static class MembershipRules
             return IsBack(diagnosis, leaving) ? new Step.FinishOperation() : LeaveList(diagnosis, leaving, listed);
         if (MemberListAgreement.StillServes(diagnosis, leaving.Name))
             return new Decision.Halt(
-                Reason.MemberServes,
+                MembershipReasons.MemberServes,
                 $"{leaving.Name} is said to be removed, and still serves as a member; nothing of it is deleted"
             );
         if (leaving.Set is { Metadata.DeletionTimestamp: null } set)
@@ -74,7 +74,7 @@ static class MembershipRules
         {
             return HandOver(diagnosis, leaving) is { } handOver
                 ? handOver
-                : new Decision.Halt(Reason.NoSuccessor, $"{leaving.Name} leads and no other voter serves");
+                : new Decision.Halt(MembershipReasons.NoSuccessor, $"{leaving.Name} leads and no other voter serves");
         }
 
         return Mark(diagnosis.View, leaving, VolumeIdentity.Leaving) ?? new RemoveMember(leaving.Name, listed.Id);
@@ -95,7 +95,7 @@ static class MembershipRules
             ? null
             : new Step.StartRemoval(
                 gone.Name,
-                Reason.RemovedElsewhere,
+                MembershipReasons.RemovedElsewhere,
                 "it was taken out of the member list, as etcdctl member remove does"
             );
     }
@@ -127,12 +127,12 @@ static class MembershipRules
         if (joining.Listed is not { Started: true } || joining.Report is null)
             return (Decision?)VolumeRules.MakeRoom(diagnosis, joining)
                 ?? new Decision.Halt(
-                    Reason.LearnerStarting,
+                    MembershipReasons.LearnerStarting,
                     joining.Health.Message.Length > 0 ? joining.Health.Message : $"waiting for {joining.Name} to join"
                 );
         return CaughtUp(diagnosis, joining)
             ? new Promote(joining.Name, joining.Listed.Id)
-            : new Decision.Halt(Reason.LearnerCatchingUp, $"{joining.Name} is catching up with the leader");
+            : new Decision.Halt(MembershipReasons.LearnerCatchingUp, $"{joining.Name} is catching up with the leader");
     }
 
     static Decision Add(Diagnosis diagnosis, MemberName member)
@@ -141,7 +141,7 @@ static class MembershipRules
             return new Decision.Halt(hindrance.Reason, hindrance.Message);
         if (diagnosis.View.Membership!.Members.FirstOrDefault(other => other.Learner || !other.Started) is { } pending)
             return new Decision.Halt(
-                Reason.ChangePending,
+                MembershipReasons.ChangePending,
                 $"member {pending.Id:x} of the list has yet to become a voter"
             );
         return new AddLearner(member, member.PeerUrl(diagnosis.View.Namespace));
@@ -158,7 +158,7 @@ static class MembershipRules
         var listed = diagnosis.View.Membership!.Members;
         if (listed.FirstOrDefault(member => member.Name is null) is { } stranger)
             return new Decision.Halt(
-                Reason.ForeignMember,
+                MembershipReasons.ForeignMember,
                 $"member {stranger.Id:x} ({string.Join(',', stranger.PeerUrls)}) was not made by this"
                     + " operator; remove it with etcdctl member remove"
             );

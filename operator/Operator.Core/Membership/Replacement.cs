@@ -28,11 +28,11 @@ static class Replacement
     /// <summary>Null for a member that is not being replaced.</summary>
     public static Step.StartRemoval? Removal(Diagnosis diagnosis, MemberName member) =>
         Requested(diagnosis)?.Name == member
-            ? new(member, Reason.ReplacedOnRequest, $"annotation {Annotations.ReplaceMember} named it")
+            ? new(member, MembershipReasons.ReplacedOnRequest, $"annotation {Annotations.ReplaceMember} named it")
         : Pending(diagnosis).Contains(member)
             ? new(
                 member,
-                Reason.StorageClassChanged,
+                MembershipReasons.StorageClassChanged,
                 $"its volume was not of StorageClass {diagnosis.View.Spec.Storage.StorageClassName}"
             )
         : null;
@@ -57,7 +57,8 @@ static class Replacement
     static bool HasNoNodeForSuccessor(Diagnosis diagnosis) =>
         diagnosis.Voters.Count() >= diagnosis.View.Spec.Replicas
         && diagnosis.Members.Any(successor =>
-            successor is { Learner: true, Health.Reason: Reason.Unschedulable, Pod: { } pod }
+            successor is { Learner: true, Pod: { } pod }
+            && successor.Health.Reason == Reason.Unschedulable
             && pod.Spec.Affinity?.PodAntiAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is [_, ..]
             && diagnosis.View.ObservedAt - Conditions.Find(pod, "PodScheduled")?.LastTransitionTime >= SchedulingGrace
         );

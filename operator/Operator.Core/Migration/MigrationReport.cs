@@ -20,7 +20,7 @@ static class MigrationReport
         {
             { Reason: { } reason } => Failure(reason, copy.Message, etcd),
             { Stage: MigrationProgress.Copying } => ConditionValue.False(
-                Reason.CopyingEtcd,
+                MigrationReasons.CopyingEtcd,
                 copy.Message is { Length: > 0 } why ? why : "copying etcd"
             ),
             _ when etcd.SwitchOver || copy.Stage == MigrationProgress.SwitchingOver => ConditionValue.False(
@@ -32,7 +32,7 @@ static class MigrationReport
                 "the copy keeps up with etcd and serves no clients; set spec.bootstrap.etcd.switchOver to replace etcd"
             ),
             _ => ConditionValue.False(
-                Reason.EtcdCopyBehind,
+                MigrationReasons.EtcdCopyBehind,
                 $"the copy is more than {LagSecondsMost} seconds behind etcd"
             ),
         };
@@ -69,16 +69,16 @@ static class MigrationReport
         var (reason, advice) = kind switch
         {
             "Unreachable" => (
-                Reason.EtcdUnreachable,
+                MigrationReasons.EtcdUnreachable,
                 ". Retrying; check spec.bootstrap.etcd.endpoints, and that a NetworkPolicy admits this namespace"
             ),
             "ConnectionClosed" or "CertificateRefused" => (
-                Reason.EtcdCredentialsRejected,
+                MigrationReasons.EtcdCredentialsRejected,
                 $". See ca.crt, tls.crt and tls.key in {secret}"
             ),
-            "LoginRefused" => (Reason.EtcdCredentialsRejected, $". See etcd-root-password in {secret}"),
-            "CredentialsInvalid" => (Reason.EtcdCredentialsRejected, $". See {secret}"),
-            _ => (Reason.EtcdCopyFailed, ""),
+            "LoginRefused" => (MigrationReasons.EtcdCredentialsRejected, $". See etcd-root-password in {secret}"),
+            "CredentialsInvalid" => (MigrationReasons.EtcdCredentialsRejected, $". See {secret}"),
+            _ => (MigrationReasons.EtcdCopyFailed, ""),
         };
         return ConditionValue.False(reason, message + advice);
     }

@@ -20,7 +20,7 @@ public sealed record MemberLoss(Reason Reason, DateTime Since, string Message)
         if (answers || pod is null)
             return null;
         var unready = Transition(pod, "Ready") ?? pod.Metadata.CreationTimestamp;
-        if (health.Reason is Reason.DiskLost or Reason.DiskDamaged)
+        if (health.Reason.IsAnyOf(Reason.DiskLost, Reason.DiskDamaged))
             return new MemberLoss(health.Reason, unready ?? DateTime.MinValue, health.Message);
         if (claim?.Status?.Phase == "Lost")
             return new MemberLoss(

@@ -17,6 +17,8 @@ public enum MemberState
 /// <param name="Message">A sentence that names the pod and what is wrong with it.</param>
 public readonly record struct Health(MemberState State, Reason Reason = default, string Message = "")
 {
+    public bool CannotStart => State == MemberState.Failed || Reason == Reason.Unschedulable;
+
     public string Message { get; init; } = BoundedText.Of(Message);
 }
 
@@ -43,20 +45,16 @@ public static class PodHealth
     public static bool IsStuck(V1Pod pod, MemberName member, DateTime now) =>
         Of(pod, member) switch
         {
-            { State: MemberState.Failed } or { Reason: Reason.Unschedulable } => true,
-            { State: MemberState.Starting } or { Reason: Reason.ReadinessFailed } => Conditions
-                .Find(pod, "Ready")
-                ?.LastTransitionTime
-                is { } since
-                && now - since >= StuckAfter,
+            { CannotStart: true } => true,
+            var health when health.State == MemberState.Starting || health.Reason == Reason.ReadinessFailed =>
+                Conditions.Find(pod, "Ready")?.LastTransitionTime is { } since && now - since >= StuckAfter,
             _ => false,
         };
 
     public static bool Runs(V1Pod pod) => StoreStatus(pod)?.Started == true;
 
     /// <summary>Whether it gets nowhere for a reason of its own: its image, its node, its end.</summary>
-    public static bool CannotStart(V1Pod pod, MemberName member) =>
-        Of(pod, member) is { State: MemberState.Failed } or { Reason: Reason.Unschedulable };
+    public static bool CannotStart(V1Pod pod, MemberName member) => Of(pod, member).CannotStart;
 
     public static Health Of(V1Pod? pod, MemberName member)
     {
@@ -204,15 +202,19 @@ public static class PodHealth
     public static Health KeepCause(Health health, V1Pod? pod, MemberName member, MemberStatus? before, DateTime now)
     {
         var store = StoreStatus(pod);
-        return (before?.Reason, health.Reason) switch
+        return before?.Reason switch
         {
-            (Reason.ImagePullFailed, Reason.ImagePullFailed) when store?.State?.Waiting?.Reason == "ImagePullBackOff" =>
-                health with
-                {
-                    Message = before.Message!,
-                },
-            (Reason.CrashLooping, Reason.Exited or Reason.Starting or Reason.ReadinessFailed)
-                when (store?.State?.Terminated ?? store?.LastState?.Terminated) is { } exit
+            { } last
+                when last == Reason.ImagePullFailed
+                    && health.Reason == last
+                    && store?.State?.Waiting?.Reason == "ImagePullBackOff" => health with
+            {
+                Message = before.Message!,
+            },
+            { } last
+                when last == Reason.CrashLooping
+                    && health.Reason.IsAnyOf(Reason.Exited, Reason.Starting, Reason.ReadinessFailed)
+                    && (store?.State?.Terminated ?? store?.LastState?.Terminated) is { } exit
                     && !(now - store!.State?.Running?.StartedAt >= StuckAfter) => StoreExit.CrashLoop(exit, member),
             _ => health,
         };

@@ -15,11 +15,12 @@ public sealed record WarningEvent(string Uid, string EventReason, string Message
     public static string? Subject(MemberName member, V1StatefulSet set, V1Pod? pod, V1PersistentVolumeClaim? claim) =>
         PodHealth.Of(pod, member).Reason switch
         {
-            Reason.PodMissing when set.Spec.Replicas == 0 => null,
-            Reason.PodMissing => set.Metadata.Uid,
+            var reason when reason == Reason.PodMissing => set.Spec.Replicas == 0 ? null : set.Metadata.Uid,
             // Its pod waits for the volume, also where no scheduler has said so.
-            Reason.Unschedulable or Reason.Starting when claim is { Status.Phase: "Pending" } => claim.Metadata.Uid,
-            Reason.Starting => pod!.Metadata.Uid,
+            var reason
+                when reason.IsAnyOf(Reason.Unschedulable, Reason.Starting) && claim is { Status.Phase: "Pending" } =>
+                claim.Metadata.Uid,
+            var reason when reason == Reason.Starting => pod!.Metadata.Uid,
             _ => null,
         };
 
@@ -41,21 +42,22 @@ public sealed record WarningEvent(string Uid, string EventReason, string Message
     ) =>
         health.Reason switch
         {
-            Reason.PodMissing when Of(all, set, "FailedCreate") is { } said => new Health(
+            var reason when reason == Reason.PodMissing && Of(all, set, "FailedCreate") is { } said => new Health(
                 MemberState.Failed,
                 Reason.PodRejected,
                 $"pod {member.Pod} is rejected ({PodHealth.ResourceAdvice(set.Spec.Template.Spec)}): {said}"
             ),
-            Reason.Unschedulable
-            or Reason.Starting
-                when claim is { Status.Phase: "Pending" } && Of(all, claim, "ProvisioningFailed") is { } said =>
-                new Health(
-                    MemberState.Failed,
-                    Reason.ProvisioningFailed,
-                    $"volume claim {member.Claim} gets no volume: {said}"
-                ),
-            Reason.Starting
-                when pod is not null
+            var reason
+                when reason.IsAnyOf(Reason.Unschedulable, Reason.Starting)
+                    && claim is { Status.Phase: "Pending" }
+                    && Of(all, claim, "ProvisioningFailed") is { } said => new Health(
+                MemberState.Failed,
+                Reason.ProvisioningFailed,
+                $"volume claim {member.Claim} gets no volume: {said}"
+            ),
+            var reason
+                when reason == Reason.Starting
+                    && pod is not null
                     && (Of(all, pod, "FailedMount") ?? Of(all, pod, "FailedAttachVolume")) is { } said => new Health(
                 MemberState.Failed,
                 Reason.MountFailed,

@@ -68,7 +68,7 @@ public static class MemberMonitor
         if (!wanted && !known)
             return null;
         if (view.Monitoring.ReadError is { } refused)
-            return new Decision.Decline(Reason.PodMonitorUnreadable, refused);
+            return new Decision.Decline(MonitoringReasons.PodMonitorUnreadable, refused);
         if (!known)
             return new NoteMonitor(Monitored: true);
         if (!wanted)

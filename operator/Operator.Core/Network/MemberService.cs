@@ -32,7 +32,10 @@ static class MemberService
         view.Spec.Services.Members is not null && member.ExternalAddress(view.Cluster) is null;
 
     public static Decision.Decline Awaited(MemberName member) =>
-        new(Reason.AddressPending, $"Service {NameOf(member)} has no address yet; a load balancer has to give it one");
+        new(
+            NetworkReasons.AddressPending,
+            $"Service {NameOf(member)} has no address yet; a load balancer has to give it one"
+        );
 
     public static Decision? Keep(Diagnosis diagnosis)
     {

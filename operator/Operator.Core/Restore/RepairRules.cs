@@ -105,7 +105,7 @@ static class RepairRules
                 $"{member.Health.Message}. The others' volumes are kept: delete the StoreRestore, and make another with"
                     + " another member"
             )
-            : new Decision.Halt(Reason.Repairing, $"waiting for {member.Name} to serve alone");
+            : new Decision.Halt(RestoreReasons.Repairing, $"waiting for {member.Name} to serve alone");
 
     /// <summary>Takes the flag away before anybody joins: a container that is started again with it would remove
     /// them.</summary>

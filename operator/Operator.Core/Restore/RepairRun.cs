@@ -122,7 +122,8 @@ static class RepairRun
             return status with
             {
                 Message = seen.Blocked?.FirstOrDefault(blocked =>
-                    blocked.IsFrom(RestoreFeature.Force) && blocked.Reason is Reason.DiskLost or Reason.VolumeDeleting
+                    blocked.IsFrom(RestoreFeature.Force)
+                    && blocked.Reason.IsAnyOf(Reason.DiskLost, Reason.VolumeDeleting)
                 )
                     is { Message: { } hindrance }
                     ? hindrance

@@ -22,7 +22,7 @@ public sealed record BeginRestoration(RestoreSpec Source, RestorationStatus Rest
             RemovedMembers = RemovedMemberStatus.Add(
                 status.RemovedMembers,
                 status.Members?.Select(member => member.Name) ?? [],
-                Reason.Restored,
+                RestoreReasons.Restored,
                 $"StoreRestore {Restoration.Name} took the cluster back to a backup",
                 now
             ),

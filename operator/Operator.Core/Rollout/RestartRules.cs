@@ -156,7 +156,7 @@ static class RestartRules
         return fresh is null
             ? null
             : new Decision.Decline(
-                Reason.WaitingMinReady,
+                RolloutReasons.WaitingMinReady,
                 $"{fresh.Name} has just begun to serve; the next member follows {soak.TotalSeconds:0} s after it"
             );
     }

@@ -61,7 +61,7 @@ static class Rollback
             // Until its turn or window comes, a cluster is ready with what it had.
             || diagnosis.Members.Any(member => member.Outdated)
             || ready.Status != "True"
-            || Reasons.Of(ready) is Reason.Suspended or Reason.FollowingEtcd
+            || Reasons.Of(ready).IsAnyOf(Reason.Suspended, Reason.FollowingEtcd)
         )
             return kept;
         return new UpdateStatus

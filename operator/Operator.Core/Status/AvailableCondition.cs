@@ -19,7 +19,7 @@ static class AvailableCondition
         if (diagnosis.View.Membership is not null)
             return ConditionValue.True(
                 Reason.QuorumAvailable,
-                StorageCondition.Judge(diagnosis).Reason is Reason.NoSpace or Reason.MemoryFull
+                StorageCondition.Judge(diagnosis).Reason.IsAnyOf(Reason.NoSpace, Reason.MemoryFull)
                     ? "reads are answered; writes are refused, see StorageHealthy"
                     : "a linearizable read was answered"
             );

@@ -23,7 +23,7 @@ static class ClusterProgress
             : ProgressCondition.Of(before, cause, generation, view.ObservedAt);
     }
 
-    static TimeSpan Urgency(Reason reason) => ProgressCondition.GracePeriod(reason) ?? TimeSpan.MaxValue;
+    static TimeSpan Urgency(Reason reason) => reason.GracePeriod ?? TimeSpan.MaxValue;
 
     /// <summary>Everything between the cluster and its spec. Among equally urgent causes the first wins.</summary>
     static IEnumerable<ConditionValue> Causes(Diagnosis diagnosis, Plan plan, ConditionValue ready, string? error)
@@ -36,7 +36,7 @@ static class ClusterProgress
             yield return ConditionValue.True(blocked.Reason, blocked.Message!);
         // A learner fails its readiness probe for as long as it takes to copy the data.
         var unready = diagnosis.Members.Where(member =>
-            member is not ({ Ready: true } or { Learner: true, Health.Reason: Reason.ReadinessFailed })
+            !member.Ready && !(member.Learner && member.Health.Reason == Reason.ReadinessFailed)
         );
         foreach (var member in ready.Status == "True" ? [] : unready)
             yield return ConditionValue.True(member.Health.Reason, member.Health.Message);

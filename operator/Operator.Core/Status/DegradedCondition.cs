@@ -18,7 +18,7 @@ static class DegradedCondition
         var (ready, voters) = (diagnosis.HealthyVoters.Count(), diagnosis.Voters.Count());
         var tolerance = $"{ready} members are ready, {Math.Max(0, ready - MemberList.Quorum(voters))} more may fail";
         // A new member can be promoted before its pod passes the readiness probe.
-        var joining = readiness is Reason.Bootstrapping or Reason.AddingMember
+        var joining = readiness.IsAnyOf(Reason.Bootstrapping, Reason.AddingMember)
             ? diagnosis.Members.MaxBy(member => member.Name.Number)
             : null;
         if (
@@ -32,7 +32,8 @@ static class DegradedCondition
         return
             ready < view.Spec.Replicas
             && Conditions.Find(view.Status.Conditions, ConditionTypes.Degraded) is not null
-            && view.Status.RemovedMembers is [{ Reason: not Reason.ScaledDown } removed, ..]
+            && view.Status.RemovedMembers is [var removed, ..]
+            && removed.Reason != Reason.ScaledDown
             ? ConditionValue.True(removed.Reason, $"{tolerance}; {removed.Name} was removed: {removed.Message}")
             : null;
     }

@@ -67,8 +67,8 @@ public static class JobConditions
         var value = ConditionValue.True(reason, message ?? "");
         V1Condition[] conditions = reason switch
         {
-            Reason.Succeeded => [Conditions.Set(before, Complete, value, generation, now)],
-            Reason.Failed =>
+            _ when reason == Reason.Succeeded => [Conditions.Set(before, Complete, value, generation, now)],
+            _ when reason == Reason.Failed =>
             [
                 Conditions.Set(before, Failed, value, generation, now),
                 Conditions.Set(before, ConditionTypes.Stalled, value, generation, now),

@@ -71,8 +71,8 @@ static class ReadyCondition
         // Only a single member is unavailable during an update or when a member joins it.
         return
             Ongoing(diagnosis) is { } change
-            && (change is not (Reason.Updating or Reason.AddingMember) || diagnosis.Members.Count == 1)
-            ? Not(outage.Reason is Reason.NoQuorum or Reason.NoEndpoints ? change : outage.Reason, message)
+            && (!change.IsAnyOf(Reason.Updating, Reason.AddingMember) || diagnosis.Members.Count == 1)
+            ? Not(outage.Reason.IsAnyOf(Reason.NoQuorum, Reason.NoEndpoints) ? change : outage.Reason, message)
             : Not(outage.Reason, message);
     }
 
@@ -81,14 +81,13 @@ static class ReadyCondition
     static Reason? Ongoing(Diagnosis diagnosis) =>
         Reasons.Of(Conditions.Find(diagnosis.View.Status.Conditions, ConditionTypes.Ready)) switch
         {
-            Reason.Suspending or Reason.Suspended or Reason.Resuming => Reason.Resuming,
-            Reason.Bootstrapping or Reason.SwitchingOver => Reason.Bootstrapping,
-            Reason.Restoring => Reason.Restoring,
-            Reason.Updating => Reason.Updating,
-            Reason.AddingMember => Reason.AddingMember,
+            var reason when reason.IsAnyOf(Reason.Suspending, Reason.Suspended, Reason.Resuming) => Reason.Resuming,
+            var reason when reason.IsAnyOf(Reason.Bootstrapping, Reason.SwitchingOver) => Reason.Bootstrapping,
+            var reason when reason.IsAnyOf(Reason.Restoring, Reason.Updating, Reason.AddingMember) => reason,
             // These often pass on retry. Without a stable template, the members have never all been ready.
-            Reason.MountFailed or Reason.ProvisioningFailed when diagnosis.View.Status.Update is null =>
-                Reason.Bootstrapping,
+            var reason
+                when reason.IsAnyOf(Reason.MountFailed, Reason.ProvisioningFailed)
+                    && diagnosis.View.Status.Update is null => Reason.Bootstrapping,
             _ => null,
         };
 
@@ -145,7 +144,7 @@ static class ReadyCondition
     }
 
     static bool IsDeferred(BlockedStatus blocked) =>
-        blocked.Reason is Reason.OutsideUpdateWindow or Reason.RolloutThrottled;
+        blocked.Reason.IsAnyOf(Reason.OutsideUpdateWindow, Reason.RolloutThrottled);
 
     static string Count(Diagnosis diagnosis) =>
         $"{diagnosis.HealthyVoters.Count()} of {diagnosis.View.Spec.Replicas} members are ready";

@@ -68,19 +68,21 @@ public static class StatusReport
     static string Phase(Diagnosis diagnosis, ConditionValue ready, V1Condition? progress) =>
         ready.Reason switch
         {
-            Reason.InvalidSpec => "Invalid",
-            Reason.NoSpace or Reason.MemoryFull => "Full",
-            Reason.Deleting or Reason.RolledBack => ready.Reason.ToString(),
+            var reason when reason == Reason.InvalidSpec => "Invalid",
+            var reason when reason.IsAnyOf(Reason.NoSpace, Reason.MemoryFull) => "Full",
+            var reason when reason.IsAnyOf(Reason.Deleting, Reason.RolledBack) => $"{reason}",
             _ when diagnosis.View.Spec.Paused => "Paused",
-            Reason.QuorumLost or Reason.NoQuorum => "Unavailable",
+            var reason when reason.IsAnyOf(Reason.QuorumLost, Reason.NoQuorum) => "Unavailable",
             _ when progress?.Type == ConditionTypes.Stalled => "Stalled",
-            Reason.Suspending or Reason.Suspended or Reason.Resuming => ready.Reason.ToString(),
-            Reason.Bootstrapping or Reason.Restoring or Reason.Updating => ready.Reason.ToString(),
+            var reason when reason.IsAnyOf(Reason.Suspending, Reason.Suspended, Reason.Resuming) => $"{reason}",
+            var reason when reason.IsAnyOf(Reason.Bootstrapping, Reason.Restoring, Reason.Updating) => $"{reason}",
             _ when !diagnosis.View.Formed => diagnosis.View.Observed<MigrationProgress>() is null
                 ? "Pending"
                 : "Following",
             _ when diagnosis.View.Membership is null => "Unavailable",
-            Reason.Scaling or Reason.AddingMember or Reason.RemovingMember or Reason.Replacing => "Scaling",
+            var reason
+                when reason.IsAnyOf(Reason.Scaling, Reason.AddingMember, Reason.RemovingMember, Reason.Replacing) =>
+                "Scaling",
             _ when diagnosis.Members.Any(member => !member.Ready) => "Degraded",
             _ => "Running",
         };

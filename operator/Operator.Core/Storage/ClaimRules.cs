@@ -55,7 +55,7 @@ static class ClaimRules
             if (held > size)
             {
                 return new Decision.Decline(
-                    Reason.StorageUnchangeable,
+                    StorageReasons.StorageUnchangeable,
                     $"spec.storage.size cannot shrink; {member.Name} keeps the volume that it was made with"
                 );
             }

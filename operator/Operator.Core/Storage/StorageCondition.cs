@@ -44,7 +44,9 @@ static class StorageCondition
     public static ConditionValue Judge(Diagnosis diagnosis)
     {
         if (
-            diagnosis.Members.FirstOrDefault(member => member.Health.Reason is Reason.DiskLost or Reason.DiskDamaged) is
+            diagnosis.Members.FirstOrDefault(member =>
+                member.Health.Reason.IsAnyOf(Reason.DiskLost, Reason.DiskDamaged)
+            ) is
             { } lost
         )
             return ConditionValue.False(lost.Health.Reason, lost.Health.Message);

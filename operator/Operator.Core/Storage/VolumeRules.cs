@@ -88,8 +88,10 @@ static class VolumeRules
         joining.Claim is null
         || joining.Health.Reason == Reason.ProvisioningFailed
         || (
-            joining is { Claim.Status.Phase: "Pending", Health.Reason: Reason.Unschedulable }
-            && view.Status.RemovedMembers is [{ Reason: Reason.DiskLost or Reason.DiskDamaged }, ..]
+            joining.Claim?.Status?.Phase == "Pending"
+            && joining.Health.Reason == Reason.Unschedulable
+            && view.Status.RemovedMembers is [var removed, ..]
+            && removed.Reason.IsAnyOf(Reason.DiskLost, Reason.DiskDamaged)
         );
 
     static Decision.Act? OfRemoved(ClusterView view)
@@ -126,8 +128,8 @@ static class VolumeRules
         return claims.FirstOrDefault(claim => claim.Status?.ModifyVolumeStatus is not null) is { } pending
             ? new Decision.Decline(
                 pending.Status.ModifyVolumeStatus.Status == "InProgress"
-                    ? Reason.VolumeModifying
-                    : Reason.StorageUnchangeable,
+                    ? StorageReasons.VolumeModifying
+                    : StorageReasons.StorageUnchangeable,
                 $"the change of PVC {pending.Metadata.Name} to VolumeAttributesClass {wanted} is"
                     + $" {pending.Status.ModifyVolumeStatus.Status}; see the events of the PVC"
             )

@@ -110,7 +110,7 @@ static class CARotation
                 return new FinishRotation(side);
             default:
                 return new Decision.Decline(
-                    Reason.CAAmbiguous,
+                    TlsReasons.CAAmbiguous,
                     $"the Secret of the {side.Word()} CA is ahead of status; looking again"
                 );
         }
@@ -130,7 +130,7 @@ static class CARotation
         )
             is { } waiting
             ? new Decision.Decline(
-                Reason.CANotTrustedYet,
+                TlsReasons.CANotTrustedYet,
                 $"{waiting.Name} has yet to accept a certificate of the next {side.Word()} CA; a"
                     + " kubelet takes a minute to bring it to the pod"
             )
@@ -142,7 +142,7 @@ static class CARotation
         )
             is { } waiting
             ? new Decision.Decline(
-                Reason.CertificateNotLoaded,
+                TlsReasons.CertificateNotLoaded,
                 $"{waiting.Name} has yet to show its new {side.Word()} certificate; a kubelet takes a minute"
                     + " to bring it to the pod"
             )

@@ -16,7 +16,7 @@ static class CertificateRules
     {
         var view = diagnosis.View;
         if (view.Tls.SecretsError is { } unread)
-            return new Decision.Halt(Reason.SecretsUnreadable, $"cannot read the certificates: {unread}");
+            return new Decision.Halt(TlsReasons.SecretsUnreadable, $"cannot read the certificates: {unread}");
         Decision? waiting = null;
         Decision.Act? refused = null;
         foreach (var side in TlsSides.All)
@@ -145,7 +145,7 @@ static class CertificateRules
             ? Await(
                 diagnosis,
                 (
-                    Reason.SecretDeleting,
+                    TlsReasons.SecretDeleting,
                     $"Secret {name} of an earlier certificate is being deleted, and its finalizers keep it;"
                         + " take them away"
                 )

@@ -44,10 +44,10 @@ static class CertificateValidation
                     + " without a password"
             );
         if (leaf.NotAfter <= now)
-            return (Reason.CertificateExpired, $"the certificate in Secret {name} expired at {leaf.NotAfter:u}");
+            return (TlsReasons.CertificateExpired, $"the certificate in Secret {name} expired at {leaf.NotAfter:u}");
         if (leaf.NotBefore > now)
             return (
-                Reason.CertificateUntrusted,
+                TlsReasons.CertificateUntrusted,
                 $"the certificate in Secret {name} is not valid before {leaf.NotBefore:u}"
             );
         var verdicts = Verdicts.GetOrCreateValue(secret);
@@ -58,7 +58,9 @@ static class CertificateValidation
                 now,
                 serves
             );
-        return judged.Why is { } why ? (Reason.CertificateUntrusted, $"the certificate in Secret {name} {why}") : null;
+        return judged.Why is { } why
+            ? (TlsReasons.CertificateUntrusted, $"the certificate in Secret {name} {why}")
+            : null;
     }
 
     /// <summary>As the store judges a handshake: an intermediate authority in ca.crt is enough.</summary>

@@ -7,7 +7,7 @@ static class CertificatesReadyCondition
     {
         var view = diagnosis.View;
         if (view.Tls.SecretsError is { } refused)
-            return ConditionValue.Unknown(Reason.SecretsUnreadable, refused);
+            return ConditionValue.Unknown(TlsReasons.SecretsUnreadable, refused);
         foreach (var side in TlsSides.All)
         {
             if (CertificateRules.Flaw(diagnosis, side) is { } wrong)
@@ -17,10 +17,13 @@ static class CertificatesReadyCondition
         foreach (var wanted in TlsSides.All.SelectMany(side => DesiredCertificate.Of(diagnosis, side)))
         {
             if (CertificateSecret.Leaf(view.Secret(wanted.Secret)) is not { } leaf)
-                return ConditionValue.False(Reason.CertificatePending, $"certificate {wanted.Secret} is being issued");
+                return ConditionValue.False(
+                    TlsReasons.CertificatePending,
+                    $"certificate {wanted.Secret} is being issued"
+                );
             if (leaf.NotAfter <= view.ObservedAt)
                 return ConditionValue.False(
-                    Reason.CertificateExpired,
+                    TlsReasons.CertificateExpired,
                     $"certificate {wanted.Secret} expired at {leaf.NotAfter:u}"
                 );
         }
@@ -28,10 +31,10 @@ static class CertificatesReadyCondition
         foreach (var side in TlsSides.All)
         {
             if (view.Status.Rotation(side) is { Phase: RotationStatus.WaitingForClients } waiting)
-                return ConditionValue.True(Reason.CARotationPending, ClientOverlap.Instructions(view, waiting));
+                return ConditionValue.True(TlsReasons.CARotationPending, ClientOverlap.Instructions(view, waiting));
             if (view.Status.Rotation(side) is { } rotation)
                 return ConditionValue.True(
-                    Reason.CARotating,
+                    TlsReasons.CARotating,
                     $"the {side.Word()} CA is being rotated ({rotation.Phase}): {rotation.Reason}"
                 );
             if (
@@ -41,14 +44,14 @@ static class CertificatesReadyCondition
                 { } loading
             )
                 return ConditionValue.True(
-                    Reason.CertificateNotLoaded,
+                    TlsReasons.CertificateNotLoaded,
                     $"{loading.Name} has not loaded its current {side.Word()} certificate"
                 );
         }
 
         var leftOut = diagnosis.Members.Select(member => CertificateNames.LeftOut(view, member.Name));
         if (leftOut.OfType<string>().FirstOrDefault() is { } name)
-            return ConditionValue.True(Reason.CertificateNameDenied, name);
-        return ConditionValue.True(Reason.CertificatesIssued, "all certificates are valid");
+            return ConditionValue.True(TlsReasons.CertificateNameDenied, name);
+        return ConditionValue.True(TlsReasons.CertificatesIssued, "all certificates are valid");
     }
 }

@@ -41,7 +41,7 @@ public static class ManagedCertificates
                 return waiting is null || Drift.IsOn(there)
                     ? apply
                     : new Decision.Decline(
-                        Reason.CertificateNotLoaded,
+                        TlsReasons.CertificateNotLoaded,
                         $"{waiting}; Certificate {wanted.Secret} changes after it"
                     );
             waiting ??= Pending(wanted, there, view.Tls.ExternalSecrets.GetValueOrDefault(wanted.Secret))
@@ -87,7 +87,7 @@ public static class ManagedCertificates
                 secret
             );
             if (pending is not null && CertificateSecret.Leaf(secret) is null)
-                return (Reason.CertificatePending, pending);
+                return (TlsReasons.CertificatePending, pending);
             if (OwnedSecret.Text(secret, CertificateSecret.AuthorityEntry) is null)
                 return (
                     Reason.SecretInvalid,
@@ -97,7 +97,7 @@ public static class ManagedCertificates
             if (CertificateValidation.Of(secret!, view.ObservedAt, serves: wanted.Member is not null) is { } flaw)
                 return (flaw.Reason, pending is null ? flaw.Message : $"{flaw.Message}; {pending}");
             if (pending is not null)
-                return (Reason.CertificatePending, pending);
+                return (TlsReasons.CertificatePending, pending);
         }
 
         return null;

@@ -102,17 +102,25 @@ public sealed partial class PageTests
     public void The_reasons_that_a_page_explains_are_the_operators()
     {
         var page = File.ReadAllText(Repository.At("operator", "docs", "trouble.md"));
-        string[] known = [.. Enum.GetNames<Reason>(), .. typeof(ConditionTypes).GetFields().Select(type => type.Name)];
+        string[] known =
+        [
+            .. Reasons.All.Keys.Select(reason => $"{reason}"),
+            .. typeof(ConditionTypes).GetFields().Select(type => type.Name),
+        ];
         Assert.All(Reason().Matches(page), reason => Assert.Contains(reason.Groups[1].Value, known));
     }
 
     [Fact]
-    public void Every_reason_that_can_stall_is_explained()
+    public void Every_reason_that_can_stall_is_explained_in_the_section_that_it_links_to()
     {
         var page = File.ReadAllText(Repository.At("operator", "docs", "trouble.md"));
+        var sections = page.Split("\n## ")
+            .ToDictionary(section =>
+                $"{Troubleshooting.Page}#{section.Split('\n')[0].ToLowerInvariant().Replace(",", "").Replace(' ', '-')}"
+            );
         Assert.All(
-            Enum.GetValues<Reason>().Where(reason => ProgressCondition.GracePeriod(reason) is not null),
-            reason => Assert.Contains($"`{reason}`", page, StringComparison.Ordinal)
+            Reasons.All.Keys.Where(reason => reason.GracePeriod is not null || reason.Guide is not null),
+            reason => Assert.Contains($"`{reason}`", sections[reason.Guide!], StringComparison.Ordinal)
         );
     }
 

@@ -40,7 +40,7 @@ public sealed class AuthTests
     [Fact]
     public void Its_own_lost_Secret_comes_before_roots_while_it_is_logged_in()
     {
-        foreach (var root in new[] { Secret, new RootSecret(null, Reason.RootSecretMissing) })
+        foreach (var root in new[] { Secret, new RootSecret(null, AuthReasons.RootSecretMissing) })
         {
             var lost = On() with { Root = root, RootHasPassword = false, LoginSecretUid = null };
             Assert.Equal(SystemUser.Operator, Acts<CreateLogin>(Asking(taken: true), lost).Login);
@@ -94,7 +94,7 @@ public sealed class AuthTests
                 }
             );
             Assert.Null(plan.Step);
-            Assert.Equal(Reason.LoginSecretUnreadable, Assert.Single(plan.Blocked).Reason);
+            Assert.Equal(AuthReasons.LoginSecretUnreadable, Assert.Single(plan.Blocked).Reason);
         }
     }
 
@@ -104,7 +104,7 @@ public sealed class AuthTests
         var blocked = Assert.Single(
             PlanOf(Asking(taken: true), On() with { LoggedInAs = LoginUser.None, Refused = true }).Blocked
         );
-        Assert.Equal(Reason.LockedOut, blocked.Reason);
+        Assert.Equal(AuthReasons.LockedOut, blocked.Reason);
         Assert.Contains(
             "put root's present password under the key password of Secret root",
             blocked.Message,
@@ -249,7 +249,7 @@ public sealed class AuthTests
     {
         var plan = PlanOf(BackedUp(), On() with { Agents = new AgentAccess { SecretUnread = "it exists" } });
         Assert.Null(plan.Step);
-        Assert.Equal(Reason.AgentLoginUnreadable, Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(AuthReasons.AgentLoginUnreadable, Assert.Single(plan.Blocked).Reason);
         var withoutAgents = Asking(taken: true, "root/password@7");
         Assert.Empty(
             PlanOf(withoutAgents, On() with { Agents = new AgentAccess { SecretUnread = "it exists" } }).Blocked

@@ -125,7 +125,7 @@ public sealed class BootstrapTests
             world.Member(number, member => member.HasClaim = false);
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Equal(Reason.StatusLost, Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(BootstrapReasons.StatusLost, Assert.Single(plan.Blocked).Reason);
     }
 
     [Fact]

@@ -163,7 +163,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
             await CreateAsync("rested", """ "paused": false """);
             await BootstrapAsync("rested");
             await UntilAsync<StoreCluster>("rested", cluster =>
-                cluster.Status!.Blocked is [{ Reason: Reason.NoQuorum }]
+                cluster.Status!.Blocked is [var only] && only.Reason == Reason.NoQuorum
             );
         }
 

@@ -36,7 +36,7 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
         await using var process = new OperatorProcess("one", plane.Namespace);
         var made = await plane.CreateAsync("orders", Homeless);
         await ControlPlane.UntilAsync("the seed is waited for", async () =>
-            (await plane.ReadAsync("orders")).Status?.Blocked is [{ Reason: Reason.Bootstrapping }]
+            (await plane.ReadAsync("orders")).Status?.Blocked is [var only] && only.Reason == Reason.Bootstrapping
         );
         await ControlPlane.UntilAsync("nothing changes any more", IsAtRestAsync);
 

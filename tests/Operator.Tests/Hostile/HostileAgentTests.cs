@@ -90,7 +90,7 @@ public sealed class HostileAgentTests
         Assert.Equal("s3://backups/", report.Location);
         Assert.DoesNotContain('\n', report.LastFailure!.Message);
         Assert.True(report.LastFailure.Message.Length < 2000);
-        Assert.Equal(Reason.BackupTargetUnreachable, report.LastFailure.Reason);
+        Assert.Equal(BackupReasons.BackupTargetUnreachable, report.LastFailure.Reason);
     }
 
     [Fact]

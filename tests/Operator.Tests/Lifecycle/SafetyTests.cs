@@ -95,7 +95,7 @@ public sealed class SafetyTests
         };
         var plan = Planner.Decide(Planner.Diagnose(view));
         Assert.Null(plan.Step);
-        Assert.Equal(Reason.StorageUnchangeable, Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(StorageReasons.StorageUnchangeable, Assert.Single(plan.Blocked).Reason);
     }
 
     [Fact]

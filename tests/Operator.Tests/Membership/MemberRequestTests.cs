@@ -31,7 +31,7 @@ public sealed class MemberRequestTests : IDisposable
         simulation.RunUntilSettled("orders");
         simulation.Run(TimeSpan.FromMinutes(2));
         Assert.Equal(Enumerable.Range(1, replicas + 1).Select(number => $"orders-{number}").Except([leader]), Members);
-        Assert.Equal(Reason.ReplacedOnRequest, Assert.Single(Status.RemovedMembers!).Reason);
+        Assert.Equal(MembershipReasons.ReplacedOnRequest, Assert.Single(Status.RemovedMembers!).Reason);
         simulation.RequireNoHarm();
     }
 

@@ -97,7 +97,7 @@ public sealed class MembershipTests
 
     [Fact]
     public void A_member_of_unknown_origin_stops_scaling() =>
-        Assert.Equal(Reason.ForeignMember, Assert.Single(Foreign().Blocked).Reason);
+        Assert.Equal(MembershipReasons.ForeignMember, Assert.Single(Foreign().Blocked).Reason);
 
     /// <summary>Its peer URL and its name were changed; its id tells that it is in the list.</summary>
     [Fact]
@@ -109,7 +109,7 @@ public sealed class MembershipTests
             Planner.Diagnose(view with { Membership = view.Membership with { Members = [.. members] } })
         );
         Assert.Null(plan.Step);
-        Assert.Equal(Reason.ForeignMember, Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(MembershipReasons.ForeignMember, Assert.Single(plan.Blocked).Reason);
     }
 
     [Fact]
@@ -232,14 +232,19 @@ public sealed class MembershipTests
     }
 
     [Theory]
-    [InlineData(Reason.NodeLost, false)]
-    [InlineData(Reason.ScaledDown, false)]
-    [InlineData(Reason.DiskLost, true)]
-    [InlineData(Reason.DiskDamaged, true)]
-    public void It_goes_sooner_for_an_unschedulable_successor_only_if_its_disk_failed(Reason removedFor, bool deleted)
+    [InlineData(nameof(Reason.NodeLost), false)]
+    [InlineData(nameof(Reason.ScaledDown), false)]
+    [InlineData(nameof(Reason.DiskLost), true)]
+    [InlineData(nameof(Reason.DiskDamaged), true)]
+    public void It_goes_sooner_for_an_unschedulable_successor_only_if_its_disk_failed(string removedFor, bool deleted)
     {
         var world = WithoutVolumeFor(4)
-            .Status(status => status with { RemovedMembers = [new() { Name = "orders-3", Reason = removedFor }] })
+            .Status(status =>
+                status with
+                {
+                    RemovedMembers = [new() { Name = "orders-3", Reason = Reason.Named(removedFor) }],
+                }
+            )
             .Member(4, member => member.Scheduled = new V1PodCondition
                 {
                     Type = "PodScheduled",

@@ -47,14 +47,22 @@ public sealed class MigrationTests
     }
 
     [Theory]
-    [InlineData("Unreachable", "spec.bootstrap.etcd.endpoints", Reason.EtcdUnreachable)]
-    [InlineData("ConnectionClosed", "tls.crt and tls.key in Secret etcd-client", Reason.EtcdCredentialsRejected)]
-    [InlineData("CertificateRefused", "ca.crt", Reason.EtcdCredentialsRejected)]
-    [InlineData("LoginRefused", "etcd-root-password in Secret etcd-client", Reason.EtcdCredentialsRejected)]
-    [InlineData("CredentialsInvalid", "Secret etcd-client", Reason.EtcdCredentialsRejected)]
-    [InlineData("TooOld", "update it", Reason.EtcdCopyFailed)]
-    [InlineData("Copying", "update it", Reason.CopyingEtcd)]
-    public void What_is_wrong_is_a_condition_that_says_what_to_do(string reason, string advice, Reason reported)
+    [InlineData("Unreachable", "spec.bootstrap.etcd.endpoints", nameof(MigrationReasons.EtcdUnreachable))]
+    [InlineData(
+        "ConnectionClosed",
+        "tls.crt and tls.key in Secret etcd-client",
+        nameof(MigrationReasons.EtcdCredentialsRejected)
+    )]
+    [InlineData("CertificateRefused", "ca.crt", nameof(MigrationReasons.EtcdCredentialsRejected))]
+    [InlineData(
+        "LoginRefused",
+        "etcd-root-password in Secret etcd-client",
+        nameof(MigrationReasons.EtcdCredentialsRejected)
+    )]
+    [InlineData("CredentialsInvalid", "Secret etcd-client", nameof(MigrationReasons.EtcdCredentialsRejected))]
+    [InlineData("TooOld", "update it", nameof(MigrationReasons.EtcdCopyFailed))]
+    [InlineData("Copying", "update it", nameof(MigrationReasons.CopyingEtcd))]
+    public void What_is_wrong_is_a_condition_that_says_what_to_do(string reason, string advice, string reported)
     {
         var copied = Judge(
             new MigrationProgress
@@ -64,7 +72,7 @@ public sealed class MigrationTests
                 Message = "update it",
             }
         );
-        Assert.Equal(("False", reported), (copied.Status, copied.Reason));
+        Assert.Equal(("False", Reason.Named(reported)), (copied.Status, copied.Reason));
         Assert.Contains(advice, copied.Message, StringComparison.Ordinal);
     }
 
@@ -109,7 +117,8 @@ public sealed class MigrationTests
         var anew = Scenario.Following(Scenario.Spec(1), Etcd);
         simulation.Apply(Orders, anew);
         simulation.RunUntil(
-            () => simulation.Cluster(Orders).Status?.Blocked is [{ Reason: Reason.VolumesKept }],
+            () =>
+                simulation.Cluster(Orders).Status?.Blocked is [var only] && only.Reason == BootstrapReasons.VolumesKept,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Orders)
         );

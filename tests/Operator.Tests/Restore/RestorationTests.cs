@@ -93,7 +93,10 @@ public sealed class RestorationTests
         view.Claims[1].Metadata.DeletionTimestamp = deleted ? World.Now : null;
         var plan = Planner.Decide(Planner.Diagnose(view));
         Assert.Equal(!deleted, plan.Step is BeginRestoration);
-        Assert.Equal(deleted, plan.Blocked.Any(one => one is { Rule: RuleId.Restore, Reason: Reason.VolumeDeleting }));
+        Assert.Equal(
+            deleted,
+            plan.Blocked.Any(one => one.Rule == RuleId.Restore && one.Reason == Reason.VolumeDeleting)
+        );
     }
 
     [Theory]
@@ -335,7 +338,7 @@ public sealed class RestorationTests
         view.StatefulSets[0].Spec.Template.Spec.InitContainers = [new V1Container { Name = ContainerNames.Restore }];
         var halted = Planner.Decide(Planner.Diagnose(view));
         Assert.Null(halted.Step);
-        Assert.Equal(Reason.StatusLost, halted.Blocked[^1].Reason);
+        Assert.Equal(BootstrapReasons.StatusLost, halted.Blocked[^1].Reason);
         var resumed = Assert.IsType<ResumeRestoration>(world.Approved(Approved()).Plan().Step);
         Assert.Equal((3, "uid-9"), (resumed.Restoration.RetiredThrough, resumed.Restoration.Uid));
     }

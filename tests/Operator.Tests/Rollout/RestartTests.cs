@@ -71,7 +71,7 @@ public sealed class RestartTests
             })
             .Plan();
         Assert.Null(plan.Step);
-        Assert.Contains(plan.Blocked, blocked => blocked.Reason == Reason.LearnerStarting);
+        Assert.Contains(plan.Blocked, blocked => blocked.Reason == MembershipReasons.LearnerStarting);
     }
 
     static readonly Dictionary<string, Action<MemberBuilder>> Sick = new()
@@ -201,7 +201,7 @@ public sealed class RestartTests
             )
             .Plan();
         Assert.Equal(Operations.Add, Assert.IsType<Step.StartOperation>(plan.Step).Kind);
-        Assert.Contains(plan.Blocked, blocked => blocked is { Rule: RuleId.Roll, Reason: Reason.QuorumAtRisk });
+        Assert.Contains(plan.Blocked, blocked => blocked.Rule == RuleId.Roll && blocked.Reason == Reason.QuorumAtRisk);
     }
 
     /// <summary>It runs, and would serve if the others did. A template that has yet to start anywhere is no better than

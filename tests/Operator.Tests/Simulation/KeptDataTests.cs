@@ -340,7 +340,9 @@ public sealed class KeptDataTests
         if (alone)
         {
             simulation.RunUntil(
-                () => simulation.Cluster(Orders).Status?.Blocked?.Any(one => one.Reason == Reason.StatusLost) == true,
+                () =>
+                    simulation.Cluster(Orders).Status?.Blocked?.Any(one => one.Reason == BootstrapReasons.StatusLost)
+                    == true,
                 TimeSpan.FromMinutes(2),
                 () => simulation.Describe(Orders)
             );

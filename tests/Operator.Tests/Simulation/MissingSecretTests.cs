@@ -67,7 +67,7 @@ public sealed class MissingSecretTests
         var status = simulation.Cluster(Scenario.Cluster).Status!;
         var condition = status.Conditions!.Single(one => one.Type == ConditionTypes.CertificatesReady);
         Assert.Contains("corporate cannot be read: it has 40", condition.Message, StringComparison.Ordinal);
-        Assert.Contains(status.Blocked!, blocked => blocked.Reason == Reason.SecretsUnreadable);
+        Assert.Contains(status.Blocked!, blocked => blocked.Reason == TlsReasons.SecretsUnreadable);
         simulation.Secret("corporate", data);
         simulation.RunUntilSettled(Scenario.Cluster);
     }

@@ -515,7 +515,9 @@ public sealed class PeopleTests
         simulation.Apply(Orders, Scenario.Spec(3));
         simulation.RunUntil(
             () =>
-                simulation.Cluster(Orders).Status!.Blocked?.Any(one => one.Reason == Reason.LearnerCatchingUp) == true,
+                simulation
+                    .Cluster(Orders)
+                    .Status!.Blocked?.Any(one => one.Reason == MembershipReasons.LearnerCatchingUp) == true,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Orders)
         );

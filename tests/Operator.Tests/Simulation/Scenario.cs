@@ -415,7 +415,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
         {
             simulation.Apply(Cluster, Following(Spec(3), "http://typo:2379"));
             simulation.RunUntil(
-                () => simulation.ReasonOf(Cluster) == Reason.EtcdUnreachable,
+                () => simulation.ReasonOf(Cluster) == MigrationReasons.EtcdUnreachable,
                 TimeSpan.FromMinutes(1),
                 () => simulation.Describe(Cluster)
             );

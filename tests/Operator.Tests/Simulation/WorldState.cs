@@ -248,7 +248,7 @@ static class WorldState
     /// <summary>Whether a cluster stalls on a smaller volume size follows from the volumes that it has.</summary>
     static void ForgetVolumes(JsonObject cluster) =>
         (cluster["status"]?["conditions"] as JsonArray)?.RemoveAll(condition =>
-            (string?)condition!["reason"] == nameof(Reason.StorageUnchangeable)
+            (string?)condition!["reason"] == nameof(StorageReasons.StorageUnchangeable)
         );
 
     public static JsonNode? Sorted(JsonNode? node) =>

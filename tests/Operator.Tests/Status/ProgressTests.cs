@@ -76,11 +76,11 @@ public sealed class ProgressTests
         Assert.InRange(typeof(ConditionTypes).GetFields().Length, 1, 10);
 
     [Theory]
-    [InlineData("image", Reason.ImagePullFailed)]
-    [InlineData("class", Reason.ProvisioningFailed)]
-    [InlineData("admission", Reason.PodRejected)]
-    [InlineData("crash", Reason.CrashLooping)]
-    public void A_bootstrap_that_cannot_finish_stalls_with_its_cause_after_a_grace_period(string fault, Reason reason)
+    [InlineData("image", nameof(Reason.ImagePullFailed))]
+    [InlineData("class", nameof(Reason.ProvisioningFailed))]
+    [InlineData("admission", nameof(Reason.PodRejected))]
+    [InlineData("crash", nameof(Reason.CrashLooping))]
+    public void A_bootstrap_that_cannot_finish_stalls_with_its_cause_after_a_grace_period(string fault, string reason)
     {
         using var simulation = new Simulation();
         var spec = Scenario.Spec(3, "localhost/store:next");
@@ -96,10 +96,12 @@ public sealed class ProgressTests
         simulation.Run(TimeSpan.FromSeconds(25));
         Assert.Null(simulation.Condition(Orders, ConditionTypes.Stalled));
         simulation.Run(TimeSpan.FromSeconds(75));
-        Assert.Equal(reason, Reasons.Of(simulation.Condition(Orders, ConditionTypes.Stalled)));
+        Assert.Equal(Reason.Named(reason), Reasons.Of(simulation.Condition(Orders, ConditionTypes.Stalled)));
         Assert.Null(simulation.Condition(Orders, ConditionTypes.Reconciling));
         simulation.SendEvents();
-        Assert.Contains(Warnings(simulation), warning => warning.StartsWith($"{reason}:", StringComparison.Ordinal));
+        Assert.Contains(Warnings(simulation), warning =>
+            warning.StartsWith($"{Reason.Named(reason)}:", StringComparison.Ordinal)
+        );
 
         // A restarted operator keeps the condition without an interruption.
         var stalled = simulation.Condition(Orders, ConditionTypes.Stalled)!.LastTransitionTime;

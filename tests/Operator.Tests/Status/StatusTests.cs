@@ -185,12 +185,15 @@ public sealed class StatusTests
     }
 
     [Theory]
-    [InlineData(Reason.NoSpace, "NoSpace")]
-    [InlineData(Reason.Corrupt, "Corrupt")]
-    public void An_alarm_is_said(Reason kind, string reason)
+    [InlineData(nameof(Reason.NoSpace), "NoSpace")]
+    [InlineData(nameof(Reason.Corrupt), "Corrupt")]
+    public void An_alarm_is_said(string kind, string reason)
     {
         var view = new World().Formed(3).View();
-        var raised = view.Reports.ToDictionary(pair => pair.Key, pair => pair.Value with { Alarms = [new(kind, 1)] });
+        var raised = view.Reports.ToDictionary(
+            pair => pair.Key,
+            pair => pair.Value with { Alarms = [new(Reason.Named(kind), 1)] }
+        );
         var diagnosis = Planner.Diagnose(view with { Reports = raised });
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
         var storage = Of(status, "StorageHealthy");

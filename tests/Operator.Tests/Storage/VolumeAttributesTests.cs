@@ -35,10 +35,10 @@ public sealed class VolumeAttributesTests
     }
 
     [Theory]
-    [InlineData("InProgress", Reason.VolumeModifying)]
-    [InlineData("Pending", Reason.StorageUnchangeable)]
-    [InlineData("Infeasible", Reason.StorageUnchangeable)]
-    public void A_change_that_the_driver_does_not_make_needs_action(string state, Reason reason)
+    [InlineData("InProgress", nameof(StorageReasons.VolumeModifying))]
+    [InlineData("Pending", nameof(StorageReasons.StorageUnchangeable))]
+    [InlineData("Infeasible", nameof(StorageReasons.StorageUnchangeable))]
+    public void A_change_that_the_driver_does_not_make_needs_action(string state, string reason)
     {
         var view = new World()
             .Formed(1)
@@ -52,7 +52,7 @@ public sealed class VolumeAttributesTests
             .View();
         (view.Claims[0].Spec ??= new()).VolumeAttributesClassName = "fast";
         (view.Claims[0].Status ??= new()).ModifyVolumeStatus = new() { Status = state };
-        Assert.Equal(reason, Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked).Reason);
+        Assert.Equal(Reason.Named(reason), Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked).Reason);
     }
 
     [Fact]

@@ -61,7 +61,7 @@ public sealed class CARotationTests
     {
         var world = new TlsWorld(3).Rotation(Side, RotationStatus.Announcing, "an authority that is gone already");
         Assert.Null(world.Plan().Step);
-        Assert.Equal(Reason.CAAmbiguous, Assert.Single(world.Plan().Blocked).Reason);
+        Assert.Equal(TlsReasons.CAAmbiguous, Assert.Single(world.Plan().Blocked).Reason);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class CARotationTests
         Accept(world, 1, 2);
         Assert.Null(world.Plan().Step);
         var blocked = Assert.Single(world.Plan().Blocked);
-        Assert.Equal(Reason.CANotTrustedYet, blocked.Reason);
+        Assert.Equal(TlsReasons.CANotTrustedYet, blocked.Reason);
         Assert.StartsWith("orders-3 ", blocked.Message, StringComparison.Ordinal);
         Accept(world, 3);
         Assert.Equal(RotationStatus.Reissuing, Assert.IsType<Rotate>(world.Plan().Step).Rotation.Phase);
@@ -104,7 +104,7 @@ public sealed class CARotationTests
         Assert.Equal(lost.Next!.Key, world.Leaf("orders-2-peer-tls").SignedBy);
         // It trusts both, as all others do: nothing is written again.
         Assert.Null(world.Plan().Step);
-        Assert.Equal(Reason.CANotTrustedYet, Assert.Single(world.Plan().Blocked).Reason);
+        Assert.Equal(TlsReasons.CANotTrustedYet, Assert.Single(world.Plan().Blocked).Reason);
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class CARotationTests
         var issue = Assert.IsType<IssueCertificate>(world.Plan().Step);
         Assert.Equal(("orders-1-peer-tls", "its CA is being rotated"), (issue.Wanted.Secret, issue.Why));
         world.IssueAll(Side, World.Now);
-        Assert.Equal(Reason.CertificateNotLoaded, Assert.Single(world.Plan().Blocked).Reason);
+        Assert.Equal(TlsReasons.CertificateNotLoaded, Assert.Single(world.Plan().Blocked).Reason);
         foreach (var member in new[] { 1, 2, 3 })
             world.Shakes(
                 member,

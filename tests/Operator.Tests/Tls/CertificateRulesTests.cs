@@ -238,7 +238,7 @@ public sealed class CertificateRulesTests
         left.Metadata.DeletionTimestamp = World.Now;
         var plan = Decide();
         Assert.Null(plan.Step);
-        Assert.Contains(plan.Blocked, blocked => blocked.Reason == Reason.SecretDeleting);
+        Assert.Contains(plan.Blocked, blocked => blocked.Reason == TlsReasons.SecretDeleting);
     }
 
     [Fact]
@@ -249,7 +249,7 @@ public sealed class CertificateRulesTests
         var plan = Planner.Decide(Planner.Diagnose(world.Base.View()));
         Assert.Null(plan.Step);
         var blocked = Assert.Single(plan.Blocked);
-        Assert.Equal((RuleId.Certificates, Reason.SecretsUnreadable), (blocked.Rule, blocked.Reason));
+        Assert.Equal((RuleId.Certificates, TlsReasons.SecretsUnreadable), (blocked.Rule, blocked.Reason));
         Assert.Contains("403 Forbidden: no", blocked.Message, StringComparison.Ordinal);
     }
 

@@ -27,7 +27,7 @@ public sealed class ClientOverlapTests : IDisposable
             simulation.Cluster(Orders).Status!.Conditions,
             ConditionTypes.CertificatesReady
         )!;
-        Assert.Equal(("True", nameof(Reason.CARotationPending)), (condition.Status, condition.Reason));
+        Assert.Equal(("True", nameof(TlsReasons.CARotationPending)), (condition.Status, condition.Reason));
         Assert.EndsWith(
             $"{Annotations.ConfirmCARotation}={waiting.Replaces}",
             condition.Message,

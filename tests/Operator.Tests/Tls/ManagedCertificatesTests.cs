@@ -30,10 +30,15 @@ public sealed class ManagedCertificatesTests
     {
         var view = Begun()
             .View()
-            .With(Begun().View().Tls with { CertificatesError = (Reason.CertManagerMissing, "install cert-manager") });
+            .With(
+                Begun().View().Tls with
+                {
+                    CertificatesError = (TlsReasons.CertManagerMissing, "install cert-manager"),
+                }
+            );
         var plan = Planner.Decide(Planner.Diagnose(view));
         Assert.Null(plan.Step);
-        Assert.Equal(Reason.CertManagerMissing, Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(TlsReasons.CertManagerMissing, Assert.Single(plan.Blocked).Reason);
         Assert.Equal(
             "CertManagerMissing",
             StatusReport
@@ -71,7 +76,10 @@ public sealed class ManagedCertificatesTests
         Assert.Equal(["127.0.0.1", "192.0.2.7"], asked[^1].Spec.IpAddresses!);
         Assert.Null(asked[0].Spec.DnsNames);
         var plan = Planner.Decide(Planner.Diagnose(view));
-        Assert.Equal((RuleId.Certificates, Reason.CertificatePending), (plan.Rule, Assert.Single(plan.Blocked).Reason));
+        Assert.Equal(
+            (RuleId.Certificates, TlsReasons.CertificatePending),
+            (plan.Rule, Assert.Single(plan.Blocked).Reason)
+        );
         view = view.With(view.Tls with { ExternalSecrets = Secrets(asked) });
         Assert.Equal(RuleId.Form, Planner.Decide(Planner.Diagnose(view)).Rule);
     }
@@ -91,7 +99,7 @@ public sealed class ManagedCertificatesTests
             }
         );
         var blocked = Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked);
-        Assert.Equal((RuleId.Certificates, Reason.CertificatePending), (blocked.Rule, blocked.Reason));
+        Assert.Equal((RuleId.Certificates, TlsReasons.CertificatePending), (blocked.Rule, blocked.Reason));
         Assert.Equal(
             "cert-manager has yet to sign Certificate orders-1-server-tls; it says DoesNotExist: Referenced"
                 + " \"ClusterIssuer\" not found: corporate",
@@ -168,7 +176,7 @@ public sealed class ManagedCertificatesTests
             Assert.Null(plan.Step);
             return Assert
                 .Single(plan.Blocked, blocked =>
-                    blocked is { Rule: RuleId.Certificates, Reason: Reason.CertificateNotLoaded }
+                    blocked.Rule == RuleId.Certificates && blocked.Reason == TlsReasons.CertificateNotLoaded
                 )
                 .Message!;
         }

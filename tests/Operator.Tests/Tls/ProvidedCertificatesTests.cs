@@ -107,14 +107,16 @@ public sealed class ProvidedCertificatesTests
         var plan = Outdated().Given(Flawed("expired")).Plan();
         Assert.Null(plan.Step);
         Assert.Contains(plan.Blocked, blocked =>
-            blocked is { Rule: RuleId.Roll, Reason: Reason.CertificateExpired }
+            blocked.Rule == RuleId.Roll
+            && blocked.Reason == TlsReasons.CertificateExpired
             && blocked.Message!.StartsWith("orders-2 keeps running as it is", StringComparison.Ordinal)
         );
         Assert.Contains(Outdated().Plan().Blocked, blocked =>
-            blocked is { Rule: RuleId.Roll, Reason: Reason.SecretMissing }
+            blocked.Rule == RuleId.Roll && blocked.Reason == Reason.SecretMissing
         );
         Assert.Contains(Outdated().Given(Flawed("for one member")).Plan().Blocked, blocked =>
-            blocked is { Rule: RuleId.Roll, Reason: Reason.SecretInvalid }
+            blocked.Rule == RuleId.Roll
+            && blocked.Reason == Reason.SecretInvalid
             && blocked.Message!.StartsWith(
                 "orders-2 keeps running as it is: the certificate in Secret corporate is not for"
                     + " orders-2-0.orders-peers.shop.svc",

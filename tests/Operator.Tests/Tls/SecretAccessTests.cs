@@ -18,7 +18,7 @@ public sealed class SecretAccessTests : IDisposable
         simulation.Apply(Orders, Scenario.Spec(1));
         simulation.Run(TimeSpan.FromMinutes(2));
         var ready = Conditions.Find(simulation.Cluster(Orders).Status!.Conditions, ConditionTypes.Ready)!;
-        Assert.Equal(("False", nameof(Reason.SecretsUnreadable)), (ready.Status, ready.Reason));
+        Assert.Equal(("False", nameof(TlsReasons.SecretsUnreadable)), (ready.Status, ready.Reason));
         Assert.Contains(
             "namespace shop; add the namespace to the chart's value rbac.secretNamespaces",
             ready.Message,

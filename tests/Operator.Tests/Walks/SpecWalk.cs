@@ -320,7 +320,11 @@ sealed class SpecWalk : IWalk
         simulation
             .Cluster(Scenario.Cluster)
             .Status?.Blocked?.Any(blocked =>
-                blocked.Reason is Reason.WaitingMinReady or Reason.MemberNotReady or Reason.FailoverDelay
+                blocked.Reason.IsAnyOf(
+                    RolloutReasons.WaitingMinReady,
+                    Reason.MemberNotReady,
+                    MembershipReasons.FailoverDelay
+                )
             ) == true
         || (
             simulation.Cluster(Scenario.Cluster).Status?.Tls?.ClientRotation is not null
@@ -372,7 +376,7 @@ sealed class SpecWalk : IWalk
         tlsThatWorked = this.spec!["tls"]?.DeepClone();
         if (keepers.Concerns(spec) && IsToldWhatIsWrong(cluster))
             return;
-        if (cluster.Status!.Blocked?.Any(blocked => blocked.Reason == Reason.CARotationPending) == true)
+        if (cluster.Status!.Blocked?.Any(blocked => blocked.Reason == TlsReasons.CARotationPending) == true)
         {
             // Applications were given days to read what is announced.
             Assert.Equal(
@@ -414,7 +418,9 @@ sealed class SpecWalk : IWalk
             ready.Status == "True",
             $"a fresh cluster gets ready with this spec, and this one does not: {simulation.Describe(Scenario.Cluster)}"
         );
-        Assert.All(cluster.Status!.Blocked ?? [], blocked => Assert.Equal(Reason.StorageUnchangeable, blocked.Reason));
+        Assert.All(cluster.Status!.Blocked ?? [], blocked =>
+            Assert.Equal(StorageReasons.StorageUnchangeable, blocked.Reason)
+        );
         Assert.Single(simulation.Conduct.Used);
         CrashTests.Same(fresh.State, WorldState.WithoutHistory(simulation), "beside a fresh cluster");
     }

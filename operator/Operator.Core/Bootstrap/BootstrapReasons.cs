@@ -1,0 +1,15 @@
+namespace Operator.Core;
+
+public static class BootstrapReasons
+{
+    // An autoscaler may be adding a node.
+    [ReasonInfo(ReasonClass.InProgress, Troubleshooting.Storage, GraceSeconds = 120)]
+    public static readonly Reason VolumePending = Reason.Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Quorum)]
+    public static readonly Reason SeedLost = Reason.Named(),
+        StatusLost = Reason.Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Storage)]
+    public static readonly Reason VolumesKept = Reason.Named();
+}

@@ -1,0 +1,23 @@
+namespace Operator.Core;
+
+public static class MembershipReasons
+{
+    [ReasonInfo(ReasonClass.Settled)]
+    public static readonly Reason RemovedElsewhere = Reason.Named(),
+        ReplacedOnRequest = Reason.Named(),
+        StorageClassChanged = Reason.Named();
+
+    [ReasonInfo(ReasonClass.InProgress)]
+    public static readonly Reason ChangePending = Reason.Named(),
+        LearnerCatchingUp = Reason.Named(),
+        LearnerStarting = Reason.Named(),
+        MemberServes = Reason.Named();
+
+    [ReasonInfo(ReasonClass.Recovering)]
+    public static readonly Reason FailoverDelay = Reason.Named(),
+        NoSuccessor = Reason.Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Quorum)]
+    public static readonly Reason ForeignMember = Reason.Named(),
+        ManualHealing = Reason.Named();
+}

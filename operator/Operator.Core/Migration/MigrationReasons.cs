@@ -1,0 +1,15 @@
+namespace Operator.Core;
+
+public static class MigrationReasons
+{
+    [ReasonInfo(ReasonClass.InProgress)]
+    public static readonly Reason CopyingEtcd = Reason.Named();
+
+    [ReasonInfo(ReasonClass.Recovering)]
+    public static readonly Reason EtcdCopyBehind = Reason.Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Backups)]
+    public static readonly Reason EtcdCopyFailed = Reason.Named(),
+        EtcdCredentialsRejected = Reason.Named(),
+        EtcdUnreachable = Reason.Named();
+}

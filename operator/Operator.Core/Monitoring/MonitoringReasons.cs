@@ -1,0 +1,7 @@
+namespace Operator.Core;
+
+public static class MonitoringReasons
+{
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Spec)]
+    public static readonly Reason PodMonitorUnreadable = Reason.Named();
+}

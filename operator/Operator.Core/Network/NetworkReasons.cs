@@ -1,0 +1,7 @@
+namespace Operator.Core;
+
+public static class NetworkReasons
+{
+    [ReasonInfo(ReasonClass.InProgress, Troubleshooting.Spec, GraceSeconds = 300)]
+    public static readonly Reason AddressPending = Reason.Named();
+}

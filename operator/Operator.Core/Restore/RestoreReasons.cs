@@ -1,0 +1,10 @@
+namespace Operator.Core;
+
+public static class RestoreReasons
+{
+    [ReasonInfo(ReasonClass.Settled)]
+    public static readonly Reason Restored = Reason.Named();
+
+    [ReasonInfo(ReasonClass.InProgress)]
+    public static readonly Reason Repairing = Reason.Named();
+}

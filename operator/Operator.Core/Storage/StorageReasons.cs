@@ -1,0 +1,10 @@
+namespace Operator.Core;
+
+public static class StorageReasons
+{
+    [ReasonInfo(ReasonClass.InProgress)]
+    public static readonly Reason VolumeModifying = Reason.Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Storage)]
+    public static readonly Reason StorageUnchangeable = Reason.Named();
+}
