@@ -45,7 +45,7 @@ public sealed class StreamAuthorizationTests
         }
     }
 
-    static Bearer Admitted(AuthView users) => new(StoreError.None, new("alice", 1)) { Checked = users };
+    static AuthResult Admitted(AuthView users) => new(StoreError.None, new("alice", 1)) { Checked = users };
 
     static AuthView Allowing(params string[] keys)
     {

@@ -55,7 +55,8 @@ sealed class KvService(ApiOptions options, MemberIdentity identity, INode loop, 
             if (result.Error == StoreError.None)
             {
                 answered = true;
-                return RpcResult.Of(new BufferedRange(identity, result, loop.Status, lease));
+                var encoder = new RangeEncoder(identity, result.Revision, loop.Status, result.More, result.Count);
+                return RpcResult.Of(new BufferedRange(encoder, result.KeyValues, lease));
             }
             if (result.Error != StoreError.AnswerTooLarge)
                 return result.Error;
@@ -87,7 +88,8 @@ sealed class KvService(ApiOptions options, MemberIdentity identity, INode loop, 
             if (error != StoreError.None)
                 return error;
             answered = true;
-            return RpcResult.Of(new StreamedRange(identity, view, range!, loop.Status, lease));
+            var encoder = new RangeEncoder(identity, range!.Revision, loop.Status, range.More, range.Count);
+            return RpcResult.Of(new StreamedRange(encoder, view, range, lease));
         }
         finally
         {

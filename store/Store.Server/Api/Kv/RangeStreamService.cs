@@ -56,22 +56,22 @@ sealed class RangeStreamService(INode loop, MemberIdentity identity, ApiOptions 
         CancellationToken cancellationToken
     )
     {
-        var raft = loop.Status;
-        var size = chunk.KeyValueBytes;
-        if (chunk.IsLast)
-            size +=
-                RangeEncoding.HeaderBytes(identity, revision, raft) + RangeEncoding.TailBytes(chunk.More, chunk.Count);
+        // Only the last chunk has the header and the count.
+        RangeEncoder? envelope = chunk.IsLast ? new(identity, revision, loop.Status, chunk.More, chunk.Count) : null;
+        var size = chunk.KeyValueBytes + (envelope?.EnvelopeBytes ?? 0);
         WriteStart(writer, size);
-        if (chunk.IsLast)
-            writer.Advance(
-                RangeEncoding.WriteHeader(writer.GetSpan(RangeEncoding.HeaderBytesMax), identity, revision, raft)
-            );
-        if (!await new RangeRowWriter(writer, flow.SendTimeout).WriteAsync(chunk.KeyValues, cancellationToken))
+        envelope?.WriteHeader(writer);
+        if (
+            !await RangeEncoder.WriteRowsAsync(
+                writer,
+                chunk.KeyValues,
+                flow.SendTimeout,
+                EncodedResponse.FlushBytes,
+                cancellationToken
+            )
+        )
             return false;
-        if (chunk.IsLast)
-            writer.Advance(
-                RangeEncoding.WriteTail(writer.GetSpan(RangeEncoding.TailBytesMax), chunk.More, chunk.Count)
-            );
+        envelope?.WriteTail(writer);
         TrafficMetrics.SentBytes.Add(GrpcFrame.PrefixBytes + size);
         return await flow.SendTimeout.FlushAsync(writer, cancellationToken);
     }

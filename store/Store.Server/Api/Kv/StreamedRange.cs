@@ -1,15 +1,16 @@
 using System.IO.Pipelines;
 using Store.Protocol.Etcdserverpb;
-using Store.Raft;
 using Store.State;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Store.Server;
 
-/// <summary>A range of any size: read while it is written, a piece at a time as the client takes it, so that it costs
-/// the memory of a piece.</summary>
-sealed class StreamedRange : EncodedResponse
+/// <summary>A range response of any size. Each piece is read when the client has taken the previous one, so the
+/// response
+/// needs the memory of one piece. It owns the view and the permit.</summary>
+sealed class StreamedRange(RangeEncoder encoder, PinnedView view, RangeRows range, FairLimiter.Permit memory)
+    : EncodedResponse
 {
     /// <summary>A piece, what the transport has buffered, and the pages of keys behind them.</summary>
     public const long MemoryBytes = 1 << 20;
@@ -21,31 +22,7 @@ sealed class StreamedRange : EncodedResponse
     /// <summary>What is known of a row that waits for its turn in a sorted range.</summary>
     const long FoundRowBytes = 64;
 
-    readonly MemberIdentity identity;
-    readonly PinnedView view;
-    readonly RangeRows range;
-    readonly RaftStatus raft;
-    readonly FairLimiter.Permit lease;
-
-    /// <summary>Takes over the view and the lease.</summary>
-    public StreamedRange(
-        MemberIdentity identity,
-        PinnedView view,
-        RangeRows range,
-        RaftStatus raft,
-        FairLimiter.Permit lease
-    )
-    {
-        this.identity = identity;
-        this.view = view;
-        this.range = range;
-        this.raft = raft;
-        this.lease = lease;
-        SizeBytes =
-            RangeEncoding.HeaderBytes(identity, range.Revision, raft)
-            + range.KeyValueBytes
-            + RangeEncoding.TailBytes(range.More, range.Count);
-    }
+    public override long SizeBytes { get; } = encoder.EnvelopeBytes + range.KeyValueBytes;
 
     /// <param name="rows">That the range has, or its limit.</param>
     public static long MemoryBytesFor(RangeRequest request, long rows) => MemoryBytes + FoundBytes(request, rows);
@@ -57,18 +34,15 @@ sealed class StreamedRange : EncodedResponse
     public override void Dispose()
     {
         view.Dispose();
-        lease.Dispose();
+        memory.Dispose();
     }
 
-    public override async ValueTask WriteAsync(PipeWriter writer, SendTimeout sendTimeout)
+    public override async ValueTask WriteAsync(PipeWriter writer, SendTimeout timeout)
     {
-        writer.Advance(
-            RangeEncoding.WriteHeader(writer.GetSpan(RangeEncoding.HeaderBytesMax), identity, range.Revision, raft)
-        );
-        var pieces = new RangeRowWriter(writer, sendTimeout, PieceBytes);
+        encoder.WriteHeader(writer);
         while (range.Next(PieceBytes) is { Count: > 0 } rows)
-            if (!await pieces.WriteAsync(rows, CancellationToken.None))
+            if (!await RangeEncoder.WriteRowsAsync(writer, rows, timeout, PieceBytes))
                 return;
-        writer.Advance(RangeEncoding.WriteTail(writer.GetSpan(RangeEncoding.TailBytesMax), range.More, range.Count));
+        encoder.WriteTail(writer);
     }
 }

@@ -14,10 +14,10 @@ sealed class JsonWebTokens(INode loop, TokenKey key, TimeSpan timeToLive, TimePr
     /// <summary>A signature costs more than a read. Only what was right is kept.</summary>
     readonly ConcurrentDictionary<string, TokenClaims> verified = new(StringComparer.Ordinal);
 
-    public async ValueTask<Bearer> IdentifyAsync(string token, CancellationToken cancellationToken)
+    public async ValueTask<AuthResult> IdentifyAsync(string token, CancellationToken cancellationToken)
     {
         if (Verify(token) is not { } claims)
-            return Bearer.Invalid;
+            return AuthResult.Invalid;
         // (1) A user is added, and logs in at another member; (2) its token comes here before that was applied here.
         if (
             (claims.Revision > loop.View.Auth.Revision || !IsOfThisCluster(claims))
@@ -27,7 +27,7 @@ sealed class JsonWebTokens(INode loop, TokenKey key, TimeSpan timeToLive, TimePr
         // A password that was changed ends a login here, too; in etcd such a token still administers until it expires.
         return IsOfThisCluster(claims) && loop.View.Auth.IsLoggedIn(claims.User, claims.Revision)
             ? new(StoreError.None, new(claims.User, claims.Revision))
-            : Bearer.Invalid;
+            : AuthResult.Invalid;
     }
 
     public Task<(StoreError Error, string Token)> IssueAsync(string user, ulong revision) =>

@@ -38,19 +38,19 @@ sealed class SimpleTokens : ITokens
         loop.TokenGranted += Remember;
     }
 
-    public async ValueTask<Bearer> IdentifyAsync(string token, CancellationToken cancellationToken)
+    public async ValueTask<AuthResult> IdentifyAsync(string token, CancellationToken cancellationToken)
     {
         // Before the search: what is applied by now was remembered before.
         var applied = loop.View.Applied.Value;
         if (Find(token) is { } known)
             return known;
         if (IndexIn(token) is not { } index || index <= applied)
-            return Bearer.Invalid;
+            return AuthResult.Invalid;
         // (1) A login is answered by another member; (2) its token comes here before the entry that grants it was
         // applied here.
         if (await loop.ReadIndexAsync(cancellationToken) is not StoreError.None and var error)
             return new(error, default);
-        return Find(token) ?? Bearer.Invalid;
+        return Find(token) ?? AuthResult.Invalid;
     }
 
     public async Task<(StoreError Error, string Token)> IssueAsync(string user, ulong revision)
@@ -75,7 +75,7 @@ sealed class SimpleTokens : ITokens
 
     /// <summary>Being found is being seen. What the user and the present revision then mean is settled by the view of
     /// now.</summary>
-    Bearer? Find(string token)
+    AuthResult? Find(string token)
     {
         if (!logins.TryGetValue(token, out var login))
             return null;
@@ -86,7 +86,7 @@ sealed class SimpleTokens : ITokens
         if (time.GetElapsedTime(login.LastSeen, now) >= timeToLive || !auth.IsLoggedIn(login.User, login.Revision))
         {
             logins.TryRemove(new(token, login));
-            return Bearer.Invalid;
+            return AuthResult.Invalid;
         }
         login.LastSeen = now;
         return new(StoreError.None, new(login.User, auth.Revision));

@@ -10,7 +10,7 @@ static class CallAuthorization
     extension(RpcCall call)
     {
         /// <summary>Adopts the outcome of a permission check, and returns its error.</summary>
-        public StoreError Admit(Bearer caller)
+        public StoreError Admit(AuthResult caller)
         {
             if (caller.Error != StoreError.None)
                 return caller.Error;

@@ -10,7 +10,7 @@ abstract class EncodedResponse : IDisposable
     /// (<see cref="BackpressureReader"/>).</summary>
     public const int FlushBytes = 256 << 10;
 
-    public long SizeBytes { get; protected init; }
+    public abstract long SizeBytes { get; }
 
     public abstract ValueTask WriteAsync(PipeWriter writer, SendTimeout timeout);
 

@@ -24,7 +24,10 @@ abstract class RpcMethod
         Descriptor = request
             .File.Services.SelectMany(service => service.Methods)
             .SingleOrDefault(method => method.Name == name && method.InputType == request && TypeOf(method) == type)
-            ?? throw new ArgumentException($"{request.File.Name} has no {type} method {name}({request.Name})");
+            ?? throw new ArgumentException(
+                $"{request.File.Name} has no {type} method {name}({request.Name})",
+                nameof(name)
+            );
         (Type, Access, Traits, Routes) = (type, access, traits, routes);
         Path = $"/{Descriptor.Service.FullName}/{name}";
         Flow = type == MethodType.Unary ? FlowClass.Limited : FlowClass.LongRunning;
@@ -62,7 +65,7 @@ abstract class RpcMethod
 
     public GrpcMetrics? Metrics { get; }
 
-    public bool Has(MethodTraits trait) => (Traits & trait) != 0;
+    public bool Has(MethodTraits trait) => (Traits & trait) != MethodTraits.None;
 
     /// <summary>Returns the permission to check for a request, or at the start of the call if that is null.</summary>
     public RequiredAccess? RequiredAccessOf(IMessage? request) =>

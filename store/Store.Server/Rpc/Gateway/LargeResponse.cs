@@ -2,6 +2,8 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
+using Store.State;
+using static Google.Protobuf.WireFormat;
 
 namespace Store.Server;
 
@@ -93,56 +95,30 @@ sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output
     /// <param name="Content">Of a field with a length.</param>
     readonly record struct Field(int Number, ReadOnlySequence<byte> Whole, ReadOnlySequence<byte> Content);
 
-    bool TryReadField(ReadOnlySequence<byte> buffer, out Field field)
+    static bool TryReadField(ReadOnlySequence<byte> buffer, out Field field)
     {
-        const int Varint = 0,
-            Fixed64 = 1,
-            Length = 2,
-            Fixed32 = 5;
+        const int TwoVarintsBytes = 20;
         field = default;
-        var reader = new SequenceReader<byte>(buffer);
-        if (!TryReadVarint(ref reader, out var tag))
+        Span<byte> head = stackalloc byte[(int)Math.Min(buffer.Length, TwoVarintsBytes)];
+        buffer.Slice(0, head.Length).CopyTo(head);
+        ReadOnlySpan<byte> rest = head;
+        if (!Varint.TryRead(ref rest, out var tag))
             return false;
-        ulong size = 0;
-        switch ((int)(tag & 7))
+        var kind = GetTagWireType((uint)tag);
+        var value = 0UL;
+        if (kind is WireType.Varint or WireType.LengthDelimited && !Varint.TryRead(ref rest, out value))
+            return false;
+        var size = kind switch
         {
-            case Varint when !TryReadVarint(ref reader, out _):
-                return false;
-            case Varint:
-                break;
-            case Length when !TryReadVarint(ref reader, out size):
-                return false;
-            case Length:
-                break;
-            case Fixed64:
-                size = 8;
-                break;
-            case Fixed32:
-                size = 4;
-                break;
-            default:
-                throw new InvalidOperationException(
-                    $"{type.FullName}: the service has written a field of wire type {tag & 7}"
-                );
-        }
-
-        if ((ulong)reader.Remaining < size)
+            WireType.LengthDelimited => (long)value,
+            WireType.Fixed64 => sizeof(long),
+            WireType.Fixed32 => sizeof(int),
+            _ => 0,
+        };
+        var start = head.Length - rest.Length;
+        if (buffer.Length < start + size)
             return false;
-        var content = buffer.Slice(reader.Position, (long)size);
-        field = new((int)(tag >> 3), buffer.Slice(0, content.End), content);
+        field = new(GetTagFieldNumber((uint)tag), buffer.Slice(0, start + size), buffer.Slice(start, size));
         return true;
-    }
-
-    static bool TryReadVarint(ref SequenceReader<byte> reader, out ulong value)
-    {
-        value = 0;
-        for (var shift = 0; reader.TryRead(out var b); shift += 7)
-        {
-            value |= (ulong)(b & 0x7F) << shift;
-            if (b < 0x80)
-                return true;
-        }
-
-        return false;
     }
 }

@@ -58,7 +58,7 @@ sealed record Listener(string Flag, Endpoints Groups)
         Endpoints.Probes | Endpoints.Variables | Endpoints.Profiles
     );
 
-    public bool Serves(Endpoints group) => (Groups & group) != 0;
+    public bool Serves(Endpoints group) => (Groups & group) != Endpoints.None;
 
     /// <summary>Adds the pages of --enable-pprof, if the listener serves plain HTTP.</summary>
     public Listener WithProfiles() =>

@@ -28,16 +28,16 @@ sealed class AccessControl(INode node, ITokens tokens, bool usesCertificates, Au
     public bool IsOutdated(Credentials caller) => !caller.IsNobody && caller.Revision < node.View.Auth.Revision;
 
     /// <summary>Authenticates and authorizes in one step.</summary>
-    public async ValueTask<Bearer> AdmitAsync(HttpContext http, RequiredAccess required)
+    public async ValueTask<AuthResult> AdmitAsync(HttpContext http, RequiredAccess required)
     {
-        var caller = IsOff ? Bearer.Nobody : await AuthenticateAsync(http);
+        var caller = IsOff ? AuthResult.Nobody : await AuthenticateAsync(http);
         return caller.Error != StoreError.None ? caller : await AuthorizeAsync(http, caller.Credentials, required);
     }
 
     /// <summary>Fails for an invalid token. A caller without a token or certificate is anonymous.</summary>
-    public async ValueTask<Bearer> AuthenticateAsync(HttpContext http)
+    public async ValueTask<AuthResult> AuthenticateAsync(HttpContext http)
     {
-        var caller = Bearer.Nobody;
+        var caller = AuthResult.Nobody;
         if (GrpcHeaders.TokenOf(http.Request.Headers) is { } token)
         {
             caller = await tokens.IdentifyAsync(token, http.RequestAborted);
@@ -52,7 +52,7 @@ sealed class AccessControl(INode node, ITokens tokens, bool usesCertificates, Au
     }
 
     /// <summary>Returns the credentials that were granted the permission, or the reason for the denial.</summary>
-    public async ValueTask<Bearer> AuthorizeAsync(HttpContext http, Credentials caller, RequiredAccess required)
+    public async ValueTask<AuthResult> AuthorizeAsync(HttpContext http, Credentials caller, RequiredAccess required)
     {
         if (node.View.Auth is { Enabled: false } disabled)
             return new() { Checked = disabled };
@@ -75,7 +75,7 @@ sealed class AccessControl(INode node, ITokens tokens, bool usesCertificates, Au
         return result;
     }
 
-    async ValueTask<Bearer> CheckAsync(HttpContext http, Credentials caller, RequiredAccess required)
+    async ValueTask<AuthResult> CheckAsync(HttpContext http, Credentials caller, RequiredAccess required)
     {
         var auth = node.View.Auth;
         if (required.WritesLeases && auth.Enabled && auth.OnlyBacksUp(caller.User))
@@ -91,7 +91,7 @@ sealed class AccessControl(INode node, ITokens tokens, bool usesCertificates, Au
         return await node.ReadLeasesAsync(leases =>
         {
             var now = leases.View.Auth;
-            return new Bearer(Authorization.Check(now, caller, required, leases.Find), caller) { Checked = now };
+            return new AuthResult(Authorization.Check(now, caller, required, leases.Find), caller) { Checked = now };
         });
     }
 

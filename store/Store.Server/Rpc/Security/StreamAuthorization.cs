@@ -46,7 +46,7 @@ sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposable
     }
 
     /// <summary>Records that <see cref="AccessControl"/> has admitted a request of this call.</summary>
-    public void Grant(Bearer bearer)
+    public void Grant(AuthResult bearer)
     {
         if (bearer is not { Error: StoreError.None, Checked: { } view })
             return;
