@@ -88,7 +88,7 @@ public sealed class CrashTests
         foreach (var manifest in listed)
         {
             for (var number = 0; number < manifest.Parts.Length; number++)
-                Assert.True(left.Objects.ContainsKey(BackupName.OfPart(manifest.ClusterId, manifest.Id, number)));
+                Assert.True(left.Objects.ContainsKey(BackupName.OfPart(manifest.Folder, manifest.Id, number)));
         }
         var latest = await backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled);
         Assert.Equal(backups.Machine.Dump(latest.View.Revision.Value), latest.Dump());
