@@ -60,9 +60,9 @@ public sealed partial class MonitoringTests
         var telemetry =
             string.Concat(
                 Directory
-                    .GetFiles(Repository.At("operator", "Operator.Controller", "Hosting"), "*.cs")
+                    .GetFiles(Repository.At("operator", "Operator.Controller"), "*.cs", SearchOption.AllDirectories)
                     .Select(File.ReadAllText)
-            ) + File.ReadAllText(Repository.At("store", "Store.Agent", "Hosting", "AgentMetrics.cs"));
+            ) + File.ReadAllText(Repository.At("store", "Store.Agent", "Monitoring", "AgentMetrics.cs"));
         var texts = Expressions().Append(File.ReadAllText(Path.Combine(Monitoring, "rules.yaml")));
         var named = texts
             .SelectMany(text => OwnMetric().Matches(text))
