@@ -60,7 +60,7 @@ sealed class SimNetwork(World world)
 
     public void Send(Message message)
     {
-        if (message is Message.HashQuestion && world.Options.Bug == Bug.NeverCompare)
+        if (message is Message.HashRequest && world.Options.Bug == Bug.NeverCompare)
             return;
         if (world.Scenarios.Drops(message) || world.OneWayLinks.Drops(message))
             return;

@@ -99,9 +99,9 @@ public abstract record Message(NodeId From, NodeId To, Term Term)
 
     /// <summary>A leader asks what the member's state was at the index. This and the next two are no part of the
     /// agreement: whoever drives the core answers them.</summary>
-    public sealed record HashQuestion(NodeId From, NodeId To, Term Term, LogIndex Index) : Message(From, To, Term);
+    public sealed record HashRequest(NodeId From, NodeId To, Term Term, LogIndex Index) : Message(From, To, Term);
 
-    public sealed record HashAnswer(NodeId From, NodeId To, Term Term, LogIndex Index, ulong Hash)
+    public sealed record HashReply(NodeId From, NodeId To, Term Term, LogIndex Index, ulong Hash)
         : Message(From, To, Term);
 
     /// <summary>A member whose state has proved wrong asks the leader for its own, applied at least up to the index.

@@ -3,7 +3,7 @@ using Store.Storage;
 
 namespace Store.Server;
 
-/// <summary>Why a member stopped by itself.</summary>
+/// <summary>Why a member stopped without being asked to.</summary>
 /// <param name="Message">One line that says what happened and what to do.</param>
 public sealed record NodeExit(ExitCode ExitCode, string Message)
 {

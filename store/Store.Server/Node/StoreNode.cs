@@ -29,9 +29,9 @@ public sealed class StoreNode : IAsyncDisposable
     readonly PeerServer server;
     readonly SnapshotOutbox snapshotOutbox;
     readonly SnapshotInbox snapshotInbox;
-    readonly ClusterChangeLogger news;
-    readonly AuthChangeLogger rights;
-    readonly RebuildMaintenance upkeep;
+    readonly ClusterChangeLogger clusterLog;
+    readonly AuthChangeLogger authLog;
+    readonly RebuildMaintenance rebuild;
     readonly CancellationTokenSource stopping = new();
     readonly TaskCompletionSource<NodeExit> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     IAsyncDisposable? port;
@@ -48,8 +48,8 @@ public sealed class StoreNode : IAsyncDisposable
         (this.options, this.tls, this.time, this.logger) = (options, tls, time, logger);
         (data, log) = (storage.Data, storage.Log);
         Identity = new(storage.ClusterId, storage.Self, options.Name);
-        news = new(storage.ClusterId, storage.Self, logger);
-        rights = new(storage.State.View.Auth, logger);
+        clusterLog = new(storage.ClusterId, storage.Self, logger);
+        authLog = new(storage.State.View.Auth, logger);
         engine = storage.Engine;
         writer = new(storage.Log, sequence => Loop!.Persisted(sequence), Fail);
         flusher = new(
@@ -71,7 +71,7 @@ public sealed class StoreNode : IAsyncDisposable
         if (storage.IsStateLost)
             replica.ReportStateLost();
         Loop = new(replica, writer, network, options, time, logger);
-        upkeep = new(data, Loop, time, logger);
+        rebuild = new(data, Loop, time, logger);
         server = new(network, logger);
         snapshotOutbox = new(network, Loop, CreateSnapshot, replicaOptions.AwaitedLogBytes / 2, logger);
         snapshotInbox = new(storage.Data.Snapshots, Loop, storage.Self, time, logger);
@@ -100,7 +100,7 @@ public sealed class StoreNode : IAsyncDisposable
     public DateTime LastWrite => log.LastWrite;
 
     /// <summary>See <see cref="RocksEngine.Compact"/>.</summary>
-    public void GiveSpaceBack()
+    public void Defragment()
     {
         var (path, before, started) = (data.Path, Size, time.GetTimestamp());
         NodeLog.DefragmentStarting(logger);
@@ -128,7 +128,7 @@ public sealed class StoreNode : IAsyncDisposable
         NodeLog.DefragmentFinished(logger);
     }
 
-    void TellCompacted(Revision revision, TimeSpan took)
+    void LogCompaction(Revision revision, TimeSpan took)
     {
         if (stopping.IsCancellationRequested)
             return;
@@ -195,12 +195,12 @@ public sealed class StoreNode : IAsyncDisposable
                 : requests.ServeAsync(input, output, closed);
         if (isNew)
             Guard();
-        network.ToldRemoved = () => End(Removal);
+        network.RemovalReported = () => End(Removal);
         Loop.Applied = Follow;
         Loop.FlushEngine = flusher.Request;
         Loop.DeletableUpTo = flusher.DeletableUpTo;
         // The engine is asked for its size: not on the loop's thread.
-        Loop.Compacted = (revision, took) => _ = Task.Run(() => TellCompacted(revision, took), CancellationToken.None);
+        Loop.Compacted = (revision, took) => _ = Task.Run(() => LogCompaction(revision, took), CancellationToken.None);
         Loop.SendSnapshot = id => snapshotOutbox.Send(id, stopping.Token);
         Loop.InstallSnapshot = accepted =>
         {
@@ -223,14 +223,14 @@ public sealed class StoreNode : IAsyncDisposable
     {
         // Who a member that joins for the first time must reach stands in nobody's log yet but the others'.
         foreach (var member in storage.KnownMembers.Where(member => member.Id != storage.Self))
-            network.Know(member.Id, member.PeerUrls);
+            network.AddPeer(member.Id, member.PeerUrls);
         // A member that is forced to be alone is about to remove all others: it neither calls nor hears them before.
         var known = storage.State.View.Cluster;
         var others = known.Members.Keys.Where(id => id != storage.Self);
         network.Follow(options.ForceNewCluster ? known with { Members = known.Members.RemoveRange(others) } : known);
         port = await listen(this);
         NodeLog.MemberStarting(logger, storage.Self.ToString(), storage.ClusterId.ToString("x"));
-        news.Tell(storage.State.View.Cluster);
+        clusterLog.LogChanges(storage.State.View.Cluster);
         writer.Start();
         flusher.Start();
         Loop.Start();
@@ -238,7 +238,7 @@ public sealed class StoreNode : IAsyncDisposable
             FailWithAsync(PublishAttributesAsync()),
             FailWithAsync(NewScrubber().RunAsync()),
             FailWithAsync(
-                Task.Run(() => upkeep.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
+                Task.Run(() => rebuild.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
             ),
             FailWithAsync(Task.Run(() => NewDiskMonitor().RunAsync(stopping.Token), CancellationToken.None)),
             FailWithAsync(new CorruptionChecker(options.Integrity, Loop, time).RunAsync(stopping.Token))
@@ -265,7 +265,7 @@ public sealed class StoreNode : IAsyncDisposable
             network.IsConnected,
             () => Volatile.Read(ref engine).IsBusy,
             () => Size,
-            GiveSpaceBack,
+            Defragment,
             time,
             logger
         );
@@ -286,9 +286,9 @@ public sealed class StoreNode : IAsyncDisposable
     void Follow(StateView view)
     {
         flusher.Applied(view);
-        upkeep.Applied(view);
-        news.Tell(view.Cluster);
-        rights.Tell(view.Auth);
+        rebuild.Applied(view);
+        clusterLog.LogChanges(view.Cluster);
+        authLog.LogChanges(view.Auth);
     }
 
     /// <summary>Tells the cluster this member's name, addresses and version, until the log has them.</summary>

@@ -6,8 +6,9 @@ using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State;
 
-/// <summary>Runs one entry of the log on the writer's state and words the answer. Everything here must come out the
-/// same on every member.</summary>
+/// <summary>
+/// Applies one log entry to the writer's state and builds its response. The result must be the same on every member.
+/// </summary>
 sealed class CommandApplier(
     MvccStore store,
     LeaseTable leases,

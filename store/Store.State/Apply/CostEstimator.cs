@@ -25,8 +25,8 @@ public readonly record struct CommandCost(long AnswerCost, long Deletions, long 
 }
 
 /// <summary>
-/// Tells what a command will take in memory and time before it enters the log, where nobody can refuse it any more.
-/// Sizes stand in the index: no value is read but those of earlier revisions.
+/// Estimates the memory and time that a command needs before it is proposed, because a committed entry cannot be
+/// rejected. Sizes come from the index, so only values of earlier revisions are read.
 /// </summary>
 /// <param name="costMax">Counted no further than a little above it.</param>
 readonly struct CostEstimator(RangeReader reader, long costMax)

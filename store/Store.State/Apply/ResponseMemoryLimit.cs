@@ -2,8 +2,7 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Store.State;
 
-/// <summary>What rows of an answer take in memory. Rough on purpose: it has to be right within a factor of two, and the
-/// same for all who ask.</summary>
+/// <summary>Estimates the memory of the rows in a response, within a factor of two.</summary>
 static class ResponseCost
 {
     /// <summary>The objects around one row.</summary>
@@ -17,9 +16,8 @@ static class ResponseCost
 }
 
 /// <summary>
-/// How much memory the answer to the running command may take. For most commands nobody waits here: another member was
-/// asked, or the log is read at the start. Then no rows are collected at all, so that no command in the log can take
-/// more memory than its changes.
+/// Bounds the memory of the response to the command that is being applied. If no local request waits for the response,
+/// no rows are collected, so an entry never needs more memory than its changes.
 /// </summary>
 /// <remarks>Answers are no part of the state: what a command changes is the same on every member, whoever waits for it
 /// and whatever it may take.</remarks>

@@ -3,7 +3,9 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>The numbers of the state, one row of <see cref="Table.Meta"/> written with every batch.</summary>
+/// <summary>
+/// The applied index, revisions, space usage and hash: one row of <see cref="Table.Meta"/>, written with every batch.
+/// </summary>
 /// <param name="Compacted">-1 before the first compaction.</param>
 /// <param name="RefusedCost">What the write needed whose refusal raised NOSPACE; see <see cref="Quota"/>.</param>
 /// <param name="Hash">The running hash of all that was applied.</param>

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Store.State;
 
 /// <summary>
-/// Counts the comparisons and operations of an encoded transaction, with those of the transactions in it. As an object
-/// each takes a hundred bytes, and two in the message.
+/// Counts the comparisons and operations of an encoded transaction, including nested ones, without parsing it. Each
+/// takes two bytes on the wire and about a hundred as an object.
 /// </summary>
 public ref struct TxnOperationCount
 {

@@ -2,8 +2,9 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>The running hash after each of the newest entries. Members are seldom equally far: whoever is asked finds
-/// here what it was where the other stood.</summary>
+/// <summary>
+/// The running hash after each of the newest entries, so that members can be compared at a common index.
+/// </summary>
 sealed class HashHistory
 {
     const int Length = 1024;

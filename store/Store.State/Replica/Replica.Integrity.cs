@@ -26,7 +26,7 @@ public sealed partial class Replica
     long nextComparisonTick;
 
     /// <summary>What the leader wants to know and this member is not far enough for.</summary>
-    Message.HashQuestion? unanswered;
+    Message.HashRequest? unanswered;
 
     ImmutableSortedSet<NodeId> diverged = [];
 
@@ -54,10 +54,10 @@ public sealed partial class Replica
     {
         switch (message)
         {
-            case Message.HashQuestion question when question.To == self:
+            case Message.HashRequest question when question.To == self:
                 Answer(question);
                 return true;
-            case Message.HashAnswer answer when answer.To == self:
+            case Message.HashReply answer when answer.To == self:
                 if (!IsLeader || comparison?.Index != answer.Index)
                     return true;
                 comparison.Tell(answer.From, answer.Hash);
@@ -89,14 +89,14 @@ public sealed partial class Replica
 
     /// <summary>Corrupt files do not affect the running hash, so a degraded member can break a tie. Its report precedes
     /// the response, which would otherwise clear its alarm.</summary>
-    void Answer(Message.HashQuestion question)
+    void Answer(Message.HashRequest question)
     {
         if (!MayApply || question.Index > state.Applied)
             unanswered = question;
         else if (state.HashAt(question.Index) is { } hash)
         {
             ReportCorruption();
-            integrityMessages.Add(new Message.HashAnswer(self, question.From, raft.CurrentTerm, question.Index, hash));
+            integrityMessages.Add(new Message.HashReply(self, question.From, raft.CurrentTerm, question.Index, hash));
         }
     }
 
@@ -152,7 +152,7 @@ public sealed partial class Replica
             Begin();
         foreach (var member in others.Where(member => !comparison!.HasTold(member) || corrupted.Contains(member)))
         {
-            integrityMessages.Add(new Message.HashQuestion(self, member, raft.CurrentTerm, comparison!.Index));
+            integrityMessages.Add(new Message.HashRequest(self, member, raft.CurrentTerm, comparison!.Index));
         }
 
         return true;

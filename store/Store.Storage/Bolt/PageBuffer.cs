@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Store.Storage;
 
-/// <summary>Pages one after the other in pooled memory, up to a limit.</summary>
+/// <summary>Consecutive pages in pooled memory, up to a limit.</summary>
 sealed class PageBuffer(int bytesMax) : IDisposable
 {
     const int BlockBytes = 1 << 20;

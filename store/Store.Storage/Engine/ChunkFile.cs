@@ -4,8 +4,8 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// One file of pieces, each behind its length and its CRC-32C (4 bytes each, little-endian). It is replaced as a whole.
-/// Each CRC is salted with the one before, so that an intact piece in the wrong place or of an older file is rejected.
+/// A file of chunks, each prefixed with its length and CRC-32C (4 bytes each, little-endian), which is replaced
+/// atomically. Each CRC is salted with the previous one, so a misplaced or stale chunk is rejected.
 /// </summary>
 static class ChunkFile
 {

@@ -4,8 +4,8 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// The data directory of a member of a new cluster while it is being made: its state is open, and nobody's yet. Without
-/// <see cref="Finish"/> it has no owner, and <see cref="SnapshotRestore.IsDone"/> removes it.
+/// The data directory of a new member while a restore fills it. It has no identity until <see cref="Finish"/>, and <see
+/// cref="SnapshotRestore.IsDone"/> removes an unfinished one.
 /// </summary>
 public sealed class StagedDataDirectory : IDisposable
 {

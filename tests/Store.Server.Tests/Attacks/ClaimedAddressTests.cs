@@ -34,7 +34,7 @@ public sealed class ClaimedAddressTests
                 channel,
                 Cancellation
             );
-            Assert.Equal(HandshakeResult.Welcome, answer.Refusal);
+            Assert.Equal(HandshakeResult.Accepted, answer.Result);
             await stream!.DisposeAsync();
         }
 
@@ -92,7 +92,7 @@ public sealed class ClaimedAddressTests
             Cancellation
         );
         Assert.Null(stream);
-        Assert.Equal(HandshakeResult.UnknownMember, answer.Refusal);
+        Assert.Equal(HandshakeResult.UnknownMember, answer.Result);
     }
 
     /// <summary>As after a move that it has not heard of. It is what the callers' claims were believed for.</summary>

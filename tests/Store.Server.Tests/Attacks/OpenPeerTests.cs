@@ -26,7 +26,7 @@ public sealed class OpenPeerTests
         var attacker = new PeerDialer(self.ClusterId, new(4711), [], new(null, from: null, NullLogger.Instance));
         var (stream, answer) = await attacker.DialAsync(cluster.Url(0), self.MemberId, PeerChannel.Messages, Token);
         Assert.Null(stream);
-        Assert.Equal(HandshakeResult.UnknownMember, answer.Refusal);
+        Assert.Equal(HandshakeResult.UnknownMember, answer.Result);
     }
 
     /// <summary>Each of these ended the member, or all members for ever.</summary>

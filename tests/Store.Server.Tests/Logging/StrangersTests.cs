@@ -77,7 +77,7 @@ public sealed class StrangersTests
         {
             var stranger = new PeerDialer(id, new(id), [], new(null, from: null, NullLogger.Instance));
             var (_, answer) = await stranger.DialAsync(cluster.Url(0), new(id), PeerChannel.Messages, Token);
-            Assert.Equal(HandshakeResult.ClusterIdMismatch, answer.Refusal);
+            Assert.Equal(HandshakeResult.ClusterIdMismatch, answer.Result);
         }
 
         await cluster.StopAsync(0);

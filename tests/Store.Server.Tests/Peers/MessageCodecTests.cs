@@ -26,8 +26,8 @@ public sealed class MessageCodecTests
             new Message.ReadIndexRequest(From, To, Term, 11),
             new Message.ReadIndexReply(From, To, Term, 11, new(10)),
             new Message.TransferLeader(From, To, Term, new(3)),
-            new Message.HashQuestion(From, To, Term, new(10)),
-            new Message.HashAnswer(From, To, Term, new(10), ulong.MaxValue - 1),
+            new Message.HashRequest(From, To, Term, new(10)),
+            new Message.HashReply(From, To, Term, new(10), ulong.MaxValue - 1),
             new Message.StateRequest(From, To, Term, new(10)),
             new Message.CorruptionReport(From, To, Term, From, CorruptionKind.Halted),
         ];

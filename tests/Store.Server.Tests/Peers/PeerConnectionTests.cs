@@ -106,9 +106,9 @@ public sealed class PeerConnectionTests
             TimeProvider.System,
             NullLogger.Instance
         );
-        network.Know(id, [Address]);
+        network.AddPeer(id, [Address]);
         await UntilAsync(() => failures.Value > before, "the address was tried");
-        network.Know(id, [cluster.Url(leader)]);
+        network.AddPeer(id, [cluster.Url(leader)]);
         await UntilAsync(() => network.IsConnected(id), "the member is dialled where it is");
     }
 

@@ -55,7 +55,7 @@ public sealed class PeerProxyTests : IDisposable
 
         var (stream, answer) = await DialAsync($"http://user:secret@127.0.0.1:{port}");
         await using var connection = stream;
-        Assert.Equal(HandshakeResult.Welcome, answer.Refusal);
+        Assert.Equal(HandshakeResult.Accepted, answer.Result);
         var denied = await Assert.ThrowsAsync<IOException>(() => DialAsync($"127.0.0.1:{port}"));
         Assert.Contains("it must allow CONNECT", denied.Message, StringComparison.Ordinal);
 

@@ -267,7 +267,7 @@ public sealed class StoreNodeTests
         Assert.Null(stream);
         Assert.Equal(
             (HandshakeResult.ClusterIdMismatch, cluster[0].Identity.ClusterId),
-            (answer.Refusal, answer.ClusterId)
+            (answer.Result, answer.ClusterId)
         );
     }
 

@@ -84,7 +84,7 @@ public sealed class DamagedStateTests
         for (var i = 0; i < Values; i++)
             await PutAsync(leader, $"k{i}", string.Concat(Enumerable.Range(0, 100).Select(_ => Guid.NewGuid())));
         await UntilAsync(() => Count(target) == Values, "the member has all values");
-        target.GiveSpaceBack();
+        target.Defragment();
     }
 
     static async Task ProvokeAsync(StoreNode node, Finder finder)

@@ -151,7 +151,7 @@ public sealed class RebuildTests
         var (leader, corrupt) = (trio.Leader, Rebuilding(trio).Status.Id);
         var diverged = trio.Ids.Single(id => id != leader.Status.Id && id != corrupt);
         trio.Alter = message =>
-            message is Message.HashAnswer answer && answer.From == diverged ? answer with { Hash = 1 } : message;
+            message is Message.HashReply answer && answer.From == diverged ? answer with { Hash = 1 } : message;
         leader.Propose(Put(1, "k"));
         TickUntil(trio, () => leader.IsStateInDoubt);
 
@@ -169,7 +169,7 @@ public sealed class RebuildTests
         var responded = false;
         trio.Alter = message =>
         {
-            responded |= message is Message.HashAnswer && message.From == corrupt.Status.Id;
+            responded |= message is Message.HashReply && message.From == corrupt.Status.Id;
             return message;
         };
         TickUntil(trio, () => responded);

@@ -18,7 +18,7 @@ public sealed class StateCopyTests
         trio.Tick(20);
         Assert.False(leader.IsStateInDoubt);
         var status = leader.Status;
-        leader.Receive(new Message.HashAnswer(other.Status.Id, status.Id, status.Term, status.Applied, Hash: 1));
+        leader.Receive(new Message.HashReply(other.Status.Id, status.Id, status.Term, status.Applied, Hash: 1));
         Assert.True(leader.IsStateInDoubt);
 
         // It comes back by the log, and decides.

@@ -106,7 +106,7 @@ static class ClientApi
             node,
             member.Size,
             member.LastWrite,
-            member.GiveSpaceBack,
+            member.Defragment,
             CompactionHashes.Of(node, Time),
             flow
         );

@@ -15,7 +15,7 @@ sealed record ServedMember(
     INode Loop,
     Func<StoreSize> Size,
     Func<DateTime> LastWrite,
-    Action GiveSpaceBack,
+    Action Defragment,
     AuditLog? Audit
 );
 

@@ -110,7 +110,7 @@ public static class StoreProcess
                 options,
                 ports,
                 tls,
-                new(node.Identity, node.Loop, () => node.Size, () => node.LastWrite, node.GiveSpaceBack, audit),
+                new(node.Identity, node.Loop, () => node.Size, () => node.LastWrite, node.Defragment, audit),
                 lines,
                 stopping
             )

@@ -26,7 +26,7 @@ sealed class BootstrapGuard(
 
     /// <summary>Whoever speaks can answer. Where it cannot be reached, such as by a name that is not known yet, a new
     /// cluster must form all the same.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(3);
 
     readonly Lock gate = new();
 
@@ -69,7 +69,7 @@ sealed class BootstrapGuard(
             var (retries, since) = (0, network.Time.GetTimestamp());
             for (
                 var attempt = 0;
-                !isOver && network.Time.GetElapsedTime(since) < Patience && !await HasAnsweredAsync(peer, attempt);
+                !isOver && network.Time.GetElapsedTime(since) < PollTimeout && !await HasAnsweredAsync(peer, attempt);
                 attempt++
             )
                 await Task.Delay(PeerDialer.Redials.Delay(retries++), network.Time, stopping);

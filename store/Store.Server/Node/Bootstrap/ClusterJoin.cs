@@ -6,16 +6,18 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>What the members of a running cluster say when one starts on an empty disk (GET /members on a peer port, as
-/// in etcd).</summary>
+/// <summary>
+/// Queries running members for the membership when a member starts with an empty data directory. It uses etcd's GET
+/// /members on the peer port.
+/// </summary>
 static class ClusterJoin
 {
     static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>For members of a new cluster, most of which do not run yet.</summary>
-    static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan BootstrapTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// The members of a new cluster by the flags, unless one of them that runs knows that this one has served before:
@@ -33,7 +35,7 @@ static class ClusterJoin
     )
     {
         var first = InitialMembership.Of(options);
-        using var patience = new CancellationTokenSource(FirstPatience, time);
+        using var patience = new CancellationTokenSource(BootstrapTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, patience.Token);
         var answers = await Task.WhenAll(Others(options).Select(url => TryAskAsync(tls, url, either.Token)));
         cancellationToken.ThrowIfCancellationRequested();
@@ -113,7 +115,7 @@ static class ClusterJoin
                 }
             }
             await Task.Delay(Pause, time, cancellationToken);
-        } while (time.GetElapsedTime(started) < Patience);
+        } while (time.GetElapsedTime(started) < PollTimeout);
         throw new BootException(
             $"cannot fetch cluster info from peer urls {string.Join(',', others)}: {failure}; check that the"
                 + " other members run, or use --initial-cluster-state=new"
@@ -139,7 +141,7 @@ static class ClusterJoin
                     return running.Members;
             }
             await Task.Delay(Pause, time, cancellationToken);
-        } while (time.GetElapsedTime(started) < Patience);
+        } while (time.GetElapsedTime(started) < PollTimeout);
         return null;
     }
 

@@ -6,8 +6,7 @@ using Store.Raft;
 namespace Store.Server;
 
 /// <summary>
-/// --force-new-cluster: what is left of a cluster that has lost its quorum for good becomes a cluster of one, by
-/// entries that remove everybody else, appended and declared committed at the start.
+/// Implements --force-new-cluster: appends committed entries at startup that remove all other members.
 /// </summary>
 /// <remarks>
 /// Cluster and member keep their ids, as in etcd: clients, monitoring and manifests go on. What keeps the old members

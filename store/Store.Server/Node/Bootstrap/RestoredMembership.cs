@@ -32,7 +32,7 @@ static class RestoredMembership
         if (named.All(member => held.Any(known => known.Url == member.Url)))
             return;
         var difference =
-            $"{options.DataDirectory} was restored for {Words(held)}, and --initial-cluster names {Words(named)}";
+            $"{options.DataDirectory} was restored for {Describe(held)}, and --initial-cluster names {Describe(named)}";
         if (named.Count() > held.Count)
             throw new BootException(
                 $"{difference}: this member would be a cluster of its own; restore it again into an empty"
@@ -55,6 +55,6 @@ static class RestoredMembership
         return [.. fromState.Concat(fromLog).Distinct()];
     }
 
-    static string Words(IEnumerable<(string Name, string Url)> members) =>
+    static string Describe(IEnumerable<(string Name, string Url)> members) =>
         string.Join(',', members.Select(member => $"{member.Name}={member.Url}"));
 }

@@ -1,9 +1,8 @@
 namespace Store.Server;
 
 /// <summary>
-/// Notices that this process had no processor: somebody stopped it, its container has used up its CPU limit, or the
-/// machine is overloaded. Nothing tells a process so; its timers are late. Whoever waited meanwhile seems to have
-/// waited for a disk or for another member.
+/// Detects from late timers that this process had no CPU: it was stopped, throttled by its CPU limit, or the machine is
+/// overloaded. The slow request log would otherwise attribute that time to the disk or to another member.
 /// </summary>
 sealed class PauseDetector : IDisposable
 {

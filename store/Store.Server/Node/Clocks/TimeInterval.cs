@@ -1,6 +1,6 @@
 namespace Store.Server;
 
-/// <summary>While something was missing, in timestamps.</summary>
+/// <summary>An interval between two timestamps.</summary>
 public sealed record TimeInterval(long Began, long Ended)
 {
     public const long Lasts = long.MaxValue;

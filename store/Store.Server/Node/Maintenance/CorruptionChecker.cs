@@ -2,8 +2,9 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>When the leader reads and compares everything that members hold: at intervals, and after compactions where
-/// that is asked for.</summary>
+/// <summary>
+/// Schedules the leader's comparison of all members' content: periodically, and optionally after compactions.
+/// </summary>
 sealed class CorruptionChecker(IntegrityOptions options, ReplicaLoop loop, TimeProvider time)
 {
     public Task RunAsync(CancellationToken stopping) =>

@@ -65,11 +65,11 @@ static class MessageCodec
             case Message.TransferLeader m:
                 Begin(frames, FrameType.TransferLeader, m, m.Target.Value);
                 break;
-            case Message.HashQuestion m:
-                Begin(frames, FrameType.HashQuestion, m, m.Index.Value);
+            case Message.HashRequest m:
+                Begin(frames, FrameType.HashRequest, m, m.Index.Value);
                 break;
-            case Message.HashAnswer m:
-                Begin(frames, FrameType.HashAnswer, m, m.Index.Value, m.Hash);
+            case Message.HashReply m:
+                Begin(frames, FrameType.HashReply, m, m.Index.Value, m.Hash);
                 break;
             case Message.StateRequest m:
                 Begin(frames, FrameType.StateRequest, m, m.Applied.Value);
@@ -124,8 +124,8 @@ static class MessageCodec
             FrameType.ReadIndexRequest => new Message.ReadIndexRequest(from, to, term, reader.Long()),
             FrameType.ReadIndexReply => new Message.ReadIndexReply(from, to, term, reader.Long(), new(reader.Long())),
             FrameType.TransferLeader => new Message.TransferLeader(from, to, term, new(reader.Long())),
-            FrameType.HashQuestion => new Message.HashQuestion(from, to, term, new(reader.Long())),
-            FrameType.HashAnswer => new Message.HashAnswer(from, to, term, new(reader.Long()), reader.Long()),
+            FrameType.HashRequest => new Message.HashRequest(from, to, term, new(reader.Long())),
+            FrameType.HashReply => new Message.HashReply(from, to, term, new(reader.Long()), reader.Long()),
             FrameType.StateRequest => new Message.StateRequest(from, to, term, new(reader.Long())),
             FrameType.CorruptionReport => new Message.CorruptionReport(
                 from,

@@ -3,9 +3,8 @@ using System.IO.Pipelines;
 namespace Store.Server;
 
 /// <summary>
-/// The memory of frames that have not arrived as a whole, over all connections of peers. A frame of a member is there
-/// within moments. So when there is too much, the connection that has kept the others waiting for the rest of its frame
-/// the longest is closed: whoever opens many and finishes none closes his own.
+/// Bounds the memory of partially received frames across all peer connections. At the limit it closes the connection
+/// with the oldest partial frame, so a client that never completes its frames loses only its own connections.
 /// </summary>
 sealed class PartialFrameLimiter(long bytesMax)
 {

@@ -77,13 +77,13 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
             response.Headers.NonValidated.TryGetValues(name, out var values) ? values.ToString() : null
         );
         if (answer is not null && Cluster().FormerIncarnations.Contains(answer.Incarnation))
-            answer = answer with { Refusal = HandshakeResult.FormerCluster };
+            answer = answer with { Result = HandshakeResult.FormerCluster };
         // The stream owns the connection from here on.
-        if (answer is { Refusal: HandshakeResult.Welcome } && response.StatusCode == HttpStatusCode.SwitchingProtocols)
+        if (answer is { Result: HandshakeResult.Accepted } && response.StatusCode == HttpStatusCode.SwitchingProtocols)
             return new(await response.Content.ReadAsStreamAsync(CancellationToken.None), answer) { Socket = socket };
         using (response)
         {
-            return answer is { Refusal: not HandshakeResult.Welcome }
+            return answer is { Result: not HandshakeResult.Accepted }
                 ? new(null, answer)
                 : throw new NotUpgradedException(url, response.StatusCode);
         }

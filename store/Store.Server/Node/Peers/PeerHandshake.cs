@@ -15,10 +15,10 @@ enum PeerChannel : byte
     Snapshot = 3,
 }
 
-/// <summary>Why a member rejected a connection, or <see cref="Welcome"/>. The names are on the wire.</summary>
+/// <summary>Why a member rejected a connection, or <see cref="Accepted"/>. The names are on the wire.</summary>
 enum HandshakeResult : byte
 {
-    Welcome = 0,
+    Accepted = 0,
     ClusterIdMismatch = 1,
 
     /// <summary>The member that responded is not the one that the caller wants.</summary>
@@ -94,18 +94,18 @@ sealed record PeerHandshake(
 }
 
 /// <summary>A member's response to a <see cref="PeerHandshake"/>, with its own cluster, ID and incarnation.</summary>
-sealed record HandshakeResponse(HandshakeResult Refusal, ulong ClusterId, NodeId Member, ulong Incarnation)
+sealed record HandshakeResponse(HandshakeResult Result, ulong ClusterId, NodeId Member, ulong Incarnation)
 {
     const string ResultHeader = "X-Peer-Result";
 
     /// <param name="key">The request's Sec-WebSocket-Key.</param>
     public (string Name, string Value)[] Headers(string key) =>
         [
-            .. Refusal == HandshakeResult.Welcome
+            .. Result == HandshakeResult.Accepted
                 ? [.. PeerHeaders.Upgrade, ("Sec-WebSocket-Accept", AcceptOf(key))]
                 : new[] { ("Cache-Control", "no-store") },
             .. PeerHeaders.Sender(ClusterId, Member, Incarnation),
-            (ResultHeader, Refusal.ToString()),
+            (ResultHeader, Result.ToString()),
         ];
 
     /// <summary>Null if the response is not from a member.</summary>

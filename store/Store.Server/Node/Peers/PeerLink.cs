@@ -158,7 +158,7 @@ sealed class PeerLink : IAsyncDisposable
             var result = await network.Dialer.DialAsync(url, Id, PeerChannel.Messages, Stopping);
             if (result.Stream is not null)
                 return await ServeDialedAsync(result, url);
-            dialError = $"the member rejected the connection ({result.Answer.Refusal})";
+            dialError = $"the member rejected the connection ({result.Answer.Result})";
             network.Refused(Id, result.Answer);
         }
         catch (Exception e)

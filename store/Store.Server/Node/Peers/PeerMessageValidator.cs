@@ -6,8 +6,8 @@ using Store.Tls;
 namespace Store.Server;
 
 /// <summary>
-/// Reads what peers say, and keeps out what no member would say. The core and the state rely on what they are given:
-/// without this one member that is taken over, or anybody who reaches an open peer port, could end all others.
+/// Decodes peer messages and rejects those that no correct member sends. The Raft core and the state trust their input,
+/// so without this check a compromised member, or any client of an open peer port, could crash all members.
 /// </summary>
 sealed class PeerMessageValidator(TimeProvider time, ILogger logger)
 {

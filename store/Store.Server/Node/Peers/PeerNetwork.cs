@@ -16,7 +16,7 @@ sealed class PeerNetwork : IAsyncDisposable
     /// like.</summary>
     const int UnknownMax = 16;
 
-    readonly PeerStatusLogger news;
+    readonly PeerStatusLogger statusLog;
     readonly Lock gate = new();
     readonly HashSet<(NodeId, HandshakeResult)> refusalsLogged = [];
     readonly List<Task> retiring = [];
@@ -36,7 +36,7 @@ sealed class PeerNetwork : IAsyncDisposable
     {
         (ClusterId, Self, Tls, Time, Logger) = (clusterId, self, tls, time, logger);
         DialBacks = new(this);
-        news = new(self, time, logger);
+        statusLog = new(self, time, logger);
         Validator = new(time, logger);
         Dialer = new(clusterId, self, ownPeerUrls, tls) { Cluster = () => Cluster };
     }
@@ -74,7 +74,7 @@ sealed class PeerNetwork : IAsyncDisposable
 
     /// <summary>Another member, which the log or the flags name, says that this one was removed. Called at every
     /// attempt to reach it.</summary>
-    public Action ToldRemoved { get; set; } = () => { };
+    public Action RemovalReported { get; set; } = () => { };
 
     /// <summary>Serves a request or snapshot connection, whichever member dialed it. Set once.</summary>
     public Func<NodeId, PeerChannel, PipeReader, PipeWriter, CancellationToken, Task> ServeChannel { get; set; } =
@@ -107,7 +107,7 @@ sealed class PeerNetwork : IAsyncDisposable
         foreach (var member in view.Members.Values)
         {
             if (member.Id != Self)
-                Know(member.Id, member.PeerUrls);
+                AddPeer(member.Id, member.PeerUrls);
         }
         foreach (var id in links.Keys)
         {
@@ -122,23 +122,23 @@ sealed class PeerNetwork : IAsyncDisposable
     /// A peer has connected, so it can be dialed now. The URLs that it claims are used only if the member is unknown.
     /// </summary>
     /// <returns>Null for an unknown member that names no URL, or if there are too many unknown members.</returns>
-    internal PeerLink? Meet(NodeId id, IReadOnlyList<string> claimed)
+    internal PeerLink? AddUnnamedPeer(NodeId id, IReadOnlyList<string> claimed)
     {
         lock (gate)
         {
             if (links.TryGetValue(id, out var link))
                 link.Wake();
             else if (links.Keys.Count(known => !Cluster.Members.ContainsKey(known)) < UnknownMax)
-                Know(id, claimed, isNamed: false);
+                AddPeer(id, claimed, isNamed: false);
             return LinkTo(id);
         }
     }
 
     /// <summary>Makes sure that there is a link to the member at the addresses that the log, or the flags of a first
     /// start, give it.</summary>
-    public void Know(NodeId id, IReadOnlyList<string> urls) => Know(id, urls, isNamed: true);
+    public void AddPeer(NodeId id, IReadOnlyList<string> urls) => AddPeer(id, urls, isNamed: true);
 
-    void Know(NodeId id, IReadOnlyList<string> urls, bool isNamed)
+    void AddPeer(NodeId id, IReadOnlyList<string> urls, bool isNamed)
     {
         if (Namespace.Length > 0)
             urls = [.. urls.Select(url => PeerUrlRewriter.Move(url, Namespace))];
@@ -199,7 +199,7 @@ sealed class PeerNetwork : IAsyncDisposable
             refusalsLogged.RemoveWhere(logged => logged.Item1 == id);
         }
         PeerMetrics.Active.Of(("Local", Self.ToString()), ("Remote", id.ToString())).Add();
-        news.Connected(id);
+        statusLog.Connected(id);
         Reached(id);
     }
 
@@ -213,7 +213,7 @@ sealed class PeerNetwork : IAsyncDisposable
         if (reason is null)
             return;
         CountSendFailure(id);
-        news.Lost(id, reason);
+        statusLog.Lost(id, reason);
     }
 
     /// <summary>Messages now take another connection. Those on the previous one may have been lost.</summary>
@@ -228,11 +228,11 @@ sealed class PeerNetwork : IAsyncDisposable
     {
         PeerLog.PeerNotReached(Logger, id.ToString(), reason.Message);
         if (reason is NotUpgradedException { IsBackendDown: false })
-            news.NotUpgraded(id, reason.Message);
+            statusLog.NotUpgraded(id, reason.Message);
         if (IsConnected(id))
             return;
         CountSendFailure(id);
-        news.Unreachable(id, reason.Message);
+        statusLog.Unreachable(id, reason.Message);
     }
 
     /// <summary>A connection that this member served has ended.</summary>
@@ -247,7 +247,7 @@ sealed class PeerNetwork : IAsyncDisposable
 
     internal void Refused(NodeId id, HandshakeResponse answer)
     {
-        var isRemoval = answer.Refusal == HandshakeResult.RemovedMember;
+        var isRemoval = answer.Result == HandshakeResult.RemovedMember;
         // Anybody can introduce himself and is dialled then. His word must not end this member, unless it has no log
         // yet and knows nobody else.
         if (
@@ -256,21 +256,21 @@ sealed class PeerNetwork : IAsyncDisposable
             && links.Values.Any(other => other.IsNamed)
         )
             return;
-        TellRefused(id, answer);
+        LogRejection(id, answer);
         // Also when it is no news: it may not have been believed before.
         if (isRemoval)
-            ToldRemoved();
+            RemovalReported();
     }
 
     /// <summary>Says why once, not at every attempt.</summary>
-    void TellRefused(NodeId id, HandshakeResponse answer)
+    void LogRejection(NodeId id, HandshakeResponse answer)
     {
         lock (gate)
         {
-            if (!refusalsLogged.Add((id, answer.Refusal)))
+            if (!refusalsLogged.Add((id, answer.Result)))
                 return;
         }
-        var reason = answer.Refusal switch
+        var reason = answer.Result switch
         {
             HandshakeResult.ClusterIdMismatch =>
                 $"cluster ID mismatch: it belongs to cluster {answer.ClusterId:x}, this member to"

@@ -47,14 +47,14 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             return;
         }
         var refusal =
-            headers[PeerHeaders.Protocol] == PeerHandshake.Protocol ? Judge(hello) : HandshakeResult.UnsupportedVersion;
+            headers[PeerHeaders.Protocol] == PeerHandshake.Protocol ? Check(hello) : HandshakeResult.UnsupportedVersion;
         var answer = new HandshakeResponse(refusal, network.ClusterId, network.Self, network.Cluster.Incarnation);
         foreach (var (name, value) in answer.Headers(headers[PeerHeaders.Key].ToString()))
             http.Response.Headers[name] = value;
-        if (refusal != HandshakeResult.Welcome)
+        if (refusal != HandshakeResult.Accepted)
         {
             http.Response.StatusCode = StatusCodes.Status412PreconditionFailed;
-            TurnAway(hello, refusal);
+            LogRejection(hello, refusal);
             return;
         }
         try
@@ -81,7 +81,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             http.Abort();
             return;
         }
-        var link = network.Meet(hello.From, hello.PeerUrls);
+        var link = network.AddUnnamedPeer(hello.From, hello.PeerUrls);
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(
             http.RequestAborted,
             link?.Stopping ?? CancellationToken.None
@@ -100,7 +100,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
         );
     }
 
-    HandshakeResult Judge(PeerHandshake hello)
+    HandshakeResult Check(PeerHandshake hello)
     {
         if (hello.ClusterId != network.ClusterId)
             return HandshakeResult.ClusterIdMismatch;
@@ -110,10 +110,10 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             return HandshakeResult.RemovedMember;
         if (network.Cluster.FormerIncarnations.Contains(hello.Incarnation))
             return HandshakeResult.FormerCluster;
-        return network.IsAlone ? HandshakeResult.UnknownMember : HandshakeResult.Welcome;
+        return network.IsAlone ? HandshakeResult.UnknownMember : HandshakeResult.Accepted;
     }
 
-    void TurnAway(PeerHandshake hello, HandshakeResult refusal)
+    void LogRejection(PeerHandshake hello, HandshakeResult refusal)
     {
         var reason = refusal switch
         {

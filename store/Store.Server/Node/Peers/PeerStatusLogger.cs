@@ -6,15 +6,15 @@ using Store.Tls;
 namespace Store.Server;
 
 /// <summary>
-/// Tells in etcd's words who is lost and who is back: alerts look for them. Where etcd has two streams and two probes
-/// for a member, here is one connection, and one line for each pair.
+/// Logs lost and restored peers with etcd's messages, which alerts match. etcd has two streams and two probes per peer;
+/// there is one connection here, and one line for each such pair.
 /// </summary>
 sealed class PeerStatusLogger(NodeId self, TimeProvider time, ILogger logger)
 {
     const string Stream = "stream Message";
 
     /// <summary>A member that is merely restarted, or starts with the others, is no news yet.</summary>
-    static readonly TimeSpan ProbePatience = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan ProbeDelay = TimeSpan.FromSeconds(5);
 
     static readonly TimeSpan ProbePause = TimeSpan.FromSeconds(30);
 
@@ -46,7 +46,7 @@ sealed class PeerStatusLogger(NodeId self, TimeProvider time, ILogger logger)
     public void Unreachable(NodeId id, string error)
     {
         var outage = outages.GetOrAdd(id, _ => new(time.GetTimestamp(), TokenBucket.OncePer(ProbePause, time)));
-        if (time.GetElapsedTime(outage.Since) >= ProbePatience && outage.Probes.TryAcquire())
+        if (time.GetElapsedTime(outage.Since) >= ProbeDelay && outage.Probes.TryAcquire())
             PeerLog.PeerUnhealthy(logger, "ROUND_TRIPPER_RAFT_MESSAGE", id.ToString(), "0s", error);
     }
 

@@ -1,7 +1,8 @@
 namespace Store.Server;
 
 /// <summary>
-/// --peer-namespace: members whose data came from another Kubernetes namespace look for one another in their own.
+/// Implements --peer-namespace: rewrites the peer URLs of a cluster whose volumes were copied from another Kubernetes
+/// namespace.
 /// </summary>
 /// <remarks>
 /// 1. orders-1 to -3 serve in namespace shop, and each log says http://orders-2-0.orders-peers.shop.svc:2380;

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Store.Server;
 
 /// <summary>
-/// Wakes one thread that sleeps until it has work, by Linux's futex(2). With .NET's monitors and events the sleeper
-/// wakes while the ringer still holds a lock, and sleeps again for that. A write passes five such wake-ups.
+/// An auto-reset event for one waiting thread, on futex(2). With .NET's monitors and events, the waiter wakes while the
+/// signaling thread still holds a lock, and blocks again. A write passes through five such wake-ups.
 /// </summary>
 sealed unsafe partial class FutexEvent
 {
@@ -23,7 +23,7 @@ sealed unsafe partial class FutexEvent
     readonly int[] rung = GC.AllocateArray<int>(1, pinned: true);
 
     /// <summary>Ends the wait, or the next one. To be called outside of locks that the sleeper takes.</summary>
-    public void Ring()
+    public void Set()
     {
         if (Interlocked.Exchange(ref rung[0], 1) == 0)
             Futex(WakePrivate, value: 1, timeout: null);

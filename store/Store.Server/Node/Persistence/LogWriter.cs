@@ -14,7 +14,7 @@ sealed class LogWriter : IDisposable
     readonly Action<ulong> persisted;
     readonly Action<Exception> failed;
     readonly Lock gate = new();
-    readonly FutexEvent bell = new();
+    readonly FutexEvent wakeup = new();
     readonly Thread thread;
     List<PersistRequest> queued = [];
     List<PersistRequest> writing = [];
@@ -36,14 +36,14 @@ sealed class LogWriter : IDisposable
     {
         lock (gate)
             queued.Add(request);
-        bell.Ring();
+        wakeup.Set();
     }
 
     public void Cut(LogIndex upTo)
     {
         lock (gate)
             cutTo = upTo;
-        bell.Ring();
+        wakeup.Set();
     }
 
     /// <summary>Runs the operation on the writer's thread, between two writes. One caller at a time. The task does not
@@ -52,7 +52,7 @@ sealed class LogWriter : IDisposable
     {
         var task = new Task<T>(() => operation(log), TaskCreationOptions.RunContinuationsAsynchronously);
         Volatile.Write(ref maintenance, () => task.RunSynchronously(TaskScheduler.Default));
-        bell.Ring();
+        wakeup.Set();
         return task;
     }
 
@@ -91,7 +91,7 @@ sealed class LogWriter : IDisposable
                     return (writing, cut);
                 }
             }
-            bell.Wait(TimeSpan.FromDays(1));
+            wakeup.Wait(TimeSpan.FromDays(1));
         }
     }
 
@@ -108,7 +108,7 @@ sealed class LogWriter : IDisposable
     {
         lock (gate)
             stopping = true;
-        bell.Ring();
+        wakeup.Set();
         if (thread.IsAlive)
             thread.Join();
     }

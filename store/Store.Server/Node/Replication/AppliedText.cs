@@ -8,8 +8,8 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>
-/// What was applied, in the form in which etcd names a request that took too long: with its keys, and with the sizes of
-/// its values. Of a batch the first, and how many there are.
+/// Describes an applied batch in the format of etcd's slow request log: the keys and value sizes of its first entry,
+/// and the number of further entries.
 /// </summary>
 static class AppliedText
 {

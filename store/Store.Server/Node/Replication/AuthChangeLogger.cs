@@ -4,29 +4,27 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>
-/// Tells how users, roles and permissions change, in etcd's words and on every member. For the loop's thread.
-/// </summary>
-/// <param name="told">What was so before this member started is no news.</param>
-sealed class AuthChangeLogger(AuthView told, ILogger logger)
+/// <summary>Logs changes of users, roles and permissions with etcd's messages. Used on the replica thread.</summary>
+/// <param name="previous">The state at startup, which is not logged.</param>
+sealed class AuthChangeLogger(AuthView previous, ILogger logger)
 {
-    AuthView told = told;
+    AuthView previous = previous;
 
-    public void Tell(AuthView auth)
+    public void LogChanges(AuthView auth)
     {
-        if (ReferenceEquals(auth, told))
+        if (ReferenceEquals(auth, previous))
             return;
-        var before = told;
-        told = auth;
-        TellRoles(before.Roles, auth.Roles);
-        TellUsers(before, auth);
+        var before = previous;
+        previous = auth;
+        LogRoles(before.Roles, auth.Roles);
+        LogUsers(before, auth);
         if (auth.Enabled && auth.EnabledSince != before.EnabledSince)
             ReplicationLog.AuthEnabled(logger);
         else if (!auth.Enabled && before.Enabled)
             ReplicationLog.AuthDisabled(logger);
     }
 
-    void TellUsers(AuthView before, AuthView auth)
+    void LogUsers(AuthView before, AuthView auth)
     {
         foreach (var user in auth.Users.Values)
         {
@@ -34,13 +32,13 @@ sealed class AuthChangeLogger(AuthView told, ILogger logger)
                 ReplicationLog.UserAdded(logger, user.Name);
             else if (known.PasswordSince != user.PasswordSince)
                 ReplicationLog.PasswordChanged(logger, user.Name, user.Roles);
-            TellRolesOf(user, known?.Roles ?? [], auth);
+            LogRolesOf(user, known?.Roles ?? [], auth);
         }
         foreach (var gone in before.Users.Values.Where(user => !auth.Users.ContainsKey(user.Name)))
             ReplicationLog.UserDeleted(logger, gone.Name, gone.Roles);
     }
 
-    void TellRolesOf(AuthUser user, ImmutableArray<string> before, AuthView auth)
+    void LogRolesOf(AuthUser user, ImmutableArray<string> before, AuthView auth)
     {
         if (before == user.Roles)
             return;
@@ -52,7 +50,7 @@ sealed class AuthChangeLogger(AuthView told, ILogger logger)
                 ReplicationLog.RoleRevoked(logger, user.Name, before, user.Roles, role);
     }
 
-    void TellRoles(ImmutableDictionary<string, AuthRole> before, ImmutableDictionary<string, AuthRole> roles)
+    void LogRoles(ImmutableDictionary<string, AuthRole> before, ImmutableDictionary<string, AuthRole> roles)
     {
         foreach (var role in roles.Values)
         {

@@ -6,18 +6,18 @@ using Store.State;
 namespace Store.Server;
 
 /// <summary>
-/// Tells who came, went or was promoted, and how the cluster's version moves, in etcd's words. For the loop's thread.
+/// Logs changes of members, alarms and the cluster version with etcd's messages, on the replica thread.
 /// </summary>
 sealed class ClusterChangeLogger(ulong clusterId, NodeId self, ILogger logger)
 {
-    ClusterView told = ClusterView.Empty;
+    ClusterView previous = ClusterView.Empty;
 
-    public void Tell(ClusterView cluster)
+    public void LogChanges(ClusterView cluster)
     {
-        if (ReferenceEquals(cluster, told))
+        if (ReferenceEquals(cluster, previous))
             return;
-        var before = told;
-        told = cluster;
+        var before = previous;
+        previous = cluster;
         var id = clusterId.ToString("x");
         foreach (var member in cluster.Members.Values)
         {

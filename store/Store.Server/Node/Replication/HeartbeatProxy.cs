@@ -3,9 +3,9 @@ using Store.Raft;
 namespace Store.Server;
 
 /// <summary>
-/// Speaks for the replica while its thread is busy with one thing for longer than a heartbeat interval: the deletion of
-/// a million keys is one entry of the log, and takes seconds. Without this, members that are through with it sooner
-/// would elect another leader, who has to do the same.
+/// Sends heartbeats for the replica thread while one operation keeps it busy for longer than a heartbeat interval.
+/// Deleting a million keys is one entry and takes seconds. Members that finish it sooner would otherwise elect a new
+/// leader, which has to apply the same entry.
 /// </summary>
 sealed class HeartbeatProxy : IDisposable
 {

@@ -3,8 +3,8 @@ using Store.Raft;
 namespace Store.Server;
 
 /// <summary>
-/// When entries went to the own log and were durable, and since when there is a leader. A few timestamps for each turn
-/// of the loop, whatever the number of requests in it. The loop's thread writes, and any thread reads.
+/// Records when entries were written to the local log and became durable, and when there was no leader. The cost is a
+/// few timestamps per iteration of the loop. The loop's thread writes, and any thread reads.
 /// </summary>
 public sealed class LogTimings(TimeProvider time)
 {

@@ -12,7 +12,7 @@ namespace Store.Server;
 sealed class LoopInbox(int requestsMax, long requestBytesMax)
 {
     readonly Lock gate = new();
-    readonly FutexEvent bell = new();
+    readonly FutexEvent wakeup = new();
     Batch filling = new();
     Batch spare = new();
 
@@ -107,7 +107,7 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
                 return Swap();
             waiting = 1;
         }
-        bell.Wait(wait);
+        wakeup.Wait(wait);
         lock (gate)
         {
             waiting = 0;
@@ -134,7 +134,7 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
     void Wake()
     {
         if (Interlocked.Exchange(ref waiting, 0) == 1)
-            bell.Ring();
+            wakeup.Set();
     }
 
     internal sealed class Batch

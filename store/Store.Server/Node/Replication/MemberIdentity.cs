@@ -4,7 +4,7 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>Who answers: stamped into every response header.</summary>
+/// <summary>The cluster and member IDs that every response header carries.</summary>
 public sealed record MemberIdentity(ulong ClusterId, NodeId MemberId, string Name)
 {
     public ResponseHeader Header(Revision revision, RaftStatus raft)

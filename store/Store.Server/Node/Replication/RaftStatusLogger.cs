@@ -4,37 +4,36 @@ using Store.Raft;
 namespace Store.Server;
 
 /// <summary>
-/// Tells of elections and members in the words of etcd's Raft, for which operators and tests look in logs. For the
-/// loop's thread.
+/// Logs elections and configuration changes with the messages of etcd's Raft, on the replica thread.
 /// </summary>
 sealed class RaftStatusLogger(ILogger logger)
 {
     static readonly KeyValuePair<string, object?>[] Fields = [new("logger", "raft")];
 
-    RaftStatus? told;
+    RaftStatus? previous;
 
     /// <param name="status">After a turn: what came and went within it is not told.</param>
     /// <param name="diskHangs">Why a leader steps down that has its followers.</param>
-    public void Tell(RaftStatus status, bool diskHangs)
+    public void LogChanges(RaftStatus status, bool diskHangs)
     {
-        var before = told;
-        told = status;
+        var before = previous;
+        previous = status;
         if (before is null || before.Role != status.Role || before.Term != status.Term)
         {
             if (status.Role == RaftRole.PreCandidate)
-                Say("ElectionStarting", $"{status.Id} is starting a new election at term {status.Term}");
+                Write("ElectionStarting", $"{status.Id} is starting a new election at term {status.Term}");
             if (before?.Role == RaftRole.Leader && status.Leader.IsNone && status.Term == before.Term)
-                Say(
+                Write(
                     "SteppedDown",
                     $"{status.Id} stepped down to follower since"
                         + $" {(diskHangs ? "its disk hangs" : "quorum is not active")}",
                     LogLevel.Warning
                 );
-            Say("RoleChanged", $"{status.Id} became {NameOf(status.Role)} at term {status.Term}");
+            Write("RoleChanged", $"{status.Id} became {NameOf(status.Role)} at term {status.Term}");
         }
         if (!ReferenceEquals(before?.Config, status.Config) && before?.Config.Equals(status.Config) != true)
-            Say("VotersChanged", $"{status.Id} switched to configuration {Words(status.Config)}");
-        TellLeader(before?.Leader ?? NodeId.None, status);
+            Write("VotersChanged", $"{status.Id} switched to configuration {Describe(status.Config)}");
+        LogLeader(before?.Leader ?? NodeId.None, status);
         if (status.Recovery == (before?.Recovery ?? RecoveryPhase.None))
             return;
         if (status.RecoveryText is { } text)
@@ -43,11 +42,11 @@ sealed class RaftStatusLogger(ILogger logger)
             ReplicationLog.LogRecovered(logger);
     }
 
-    void TellLeader(NodeId before, RaftStatus status)
+    void LogLeader(NodeId before, RaftStatus status)
     {
         if (before == status.Leader)
             return;
-        Say(
+        Write(
             "LeaderChanged",
             $"raft.node: {status.Id} "
                 + (
@@ -59,10 +58,10 @@ sealed class RaftStatusLogger(ILogger logger)
         );
     }
 
-    void Say(string name, string message, LogLevel level = LogLevel.Information) =>
+    void Write(string name, string message, LogLevel level = LogLevel.Information) =>
         logger.Log(level, new EventId(0, name), Fields, null, (_, _) => message);
 
-    static string Words(MembershipConfig config) =>
+    static string Describe(MembershipConfig config) =>
         $"voters=({Numbers(config.Voters)})"
         + (config.Learners.IsEmpty ? "" : $" learners=({Numbers(config.Learners)})");
 

@@ -36,9 +36,9 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     readonly MemberClock clock;
     readonly TokenBucket slowApplies;
     readonly TokenBucket withheld;
-    readonly RaftStatusLogger news;
-    readonly SlowLeaderLogger lateness;
-    readonly HeartbeatProxy signs;
+    readonly RaftStatusLogger raftLog;
+    readonly SlowLeaderLogger slowLeaderLog;
+    readonly HeartbeatProxy heartbeatProxy;
     readonly ThreadCpuClock cpu = new();
     readonly LoopWatchdog watchdog;
     readonly PauseDetector pauses;
@@ -50,7 +50,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     volatile StateView view;
     volatile RaftStatus status;
     NodeId knownLeader;
-    LogIndex toldRefused;
+    LogIndex lastSkipped;
     bool restoring;
     bool diskHangs;
     volatile bool stopping;
@@ -78,14 +78,14 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         clock = new(time, KernelClocks.SinceBoot, logger);
         slowApplies = TokenBucket.ForLogLines(time);
         withheld = TokenBucket.OncePer(WithheldPause, time);
-        lateness = new(time, options, logger);
-        news = new(logger);
+        slowLeaderLog = new(time, options, logger);
+        raftLog = new(logger);
         view = replica.State.View;
         status = replica.Status;
         lastRequestId = FirstRequestId(status.Id);
         leadership = new(status.Term, status.Leader);
         watchdog = new(time, options.HeartbeatInterval, cpu.Read);
-        signs = new(time, options.HeartbeatInterval, () => status, SendUnlessBlocked);
+        heartbeatProxy = new(time, options.HeartbeatInterval, () => status, SendUnlessBlocked);
         pauses = new(time, options.HeartbeatInterval);
         thread = new(Run) { Name = "replica", IsBackground = true };
     }
@@ -199,7 +199,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         inbox.Post(_ => { });
         if (thread.IsAlive && Environment.CurrentManagedThreadId != thread.ManagedThreadId)
             thread.Join();
-        signs.Dispose();
+        heartbeatProxy.Dispose();
         watchdog.Dispose();
         pauses.Dispose();
         FailWaiting();
@@ -234,35 +234,35 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         var began = time.GetTimestamp();
         // What has just come in is answered in this turn, however slow it is: the inbox of snapshots counts on that.
         if (replica.HasEffects)
-            Carry();
+            RunEffects();
         while (replica.HasEffects && time.GetElapsedTime(began) < TurnMax)
-            Carry();
+            RunEffects();
         var now = replica.Status;
         FollowLeadership(now);
         status = now;
         FollowCondition();
-        news.Tell(status, diskHangs);
+        raftLog.LogChanges(status, diskHangs);
         if (status.Leader != knownLeader)
-            TellLeadership();
+            OnLeaderChanged();
         if (compactionLeft && !restoring)
             Compact(busy, written: view.RowsIndexed - rowsBefore);
     }
 
-    void Carry()
+    void RunEffects()
     {
         var started = time.GetTimestamp();
-        signs.Begin();
+        heartbeatProxy.Begin();
         var effects = replica.TakeEffects();
-        signs.End();
-        Carry(effects, started, effects.Published is { } published ? Measure(published, started) : 0);
+        heartbeatProxy.End();
+        RunEffects(effects, started, effects.Published is { } published ? Measure(published, started) : 0);
     }
 
     /// <summary>A leader that is blocked, not just busy, falls silent so that the others can replace it. A short write
     /// stall of the engine is tolerated.</summary>
-    void SendUnlessBlocked(IReadOnlyList<Message> signsOfLife)
+    void SendUnlessBlocked(IReadOnlyList<Message> keepAlives)
     {
         if (Stalled < 2 * options.ElectionTimeout)
-            network.Send(signsOfLife);
+            network.Send(keepAlives);
     }
 
     void Feed(LoopInbox.Batch batch)
@@ -310,7 +310,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             return;
         compactionLeft |= replica.State.IsCompacting;
         ReplicationMetrics.SlowReadIndexes.Set(replica.ReadIndexRetries);
-        lateness.TellReads(replica.ReadIndexRetries, lastReadId);
+        slowLeaderLog.LogSlowReads(replica.ReadIndexRetries, lastReadId);
         ReplicationMetrics.LeasesExpired.Set(replica.LeasesExpired);
         if (replica.DiskHangs != diskHangs)
         {
@@ -323,7 +323,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         if (skipped > TimeSpan.Zero && replica.IsLeader)
         {
             ReplicationMetrics.HeartbeatSendFailures.Add();
-            lateness.TellHeartbeat(skipped);
+            slowLeaderLog.LogLateHeartbeat(skipped);
         }
         if (skipped > options.HeartbeatInterval * 10)
             ReplicationLog.LoopStalled(logger, (long)skipped.TotalMilliseconds);
@@ -356,7 +356,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
 
     /// <summary>Others first, then the own disk, then those who wait: what takes longest starts earliest.</summary>
     /// <param name="applying">When the apply began that the effects came with, if any.</param>
-    void Carry(Effects effects, long applying, long applied)
+    void RunEffects(Effects effects, long applying, long applied)
     {
         if (effects.Send.Count > 0)
             network.Send(effects.Send);
@@ -365,7 +365,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             var write = steps.Logged(request);
             writer.Persist(request);
             if (write is not null && answers.Count > 0)
-                Tell(request.Entries, write);
+                RecordWrite(request.Entries, write);
         }
         foreach (var token in effects.Tokens)
             TokenGranted?.Invoke(token);
@@ -394,10 +394,10 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     {
         view = published;
         compactionLeft = true;
-        if (replica.State.Refused > toldRefused)
+        if (replica.State.Refused > lastSkipped)
         {
-            toldRefused = replica.State.Refused;
-            ReplicationLog.EntryPassedOver(logger, toldRefused.Value);
+            lastSkipped = replica.State.Refused;
+            ReplicationLog.EntryPassedOver(logger, lastSkipped.Value);
         }
         network.Follow(published.Cluster);
         FollowVerdicts(published);
@@ -407,7 +407,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     }
 
     /// <summary>Those who wait here for one of the entries learn in which write it went to the log.</summary>
-    void Tell(IReadOnlyList<Entry> entries, LogWrite write)
+    void RecordWrite(IReadOnlyList<Entry> entries, LogWrite write)
     {
         for (var i = 0; i < entries.Count; i++)
         {
@@ -446,7 +446,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             if (replies[i].Error != StoreError.None)
             {
                 ReplicationMetrics.ReadIndexesFailed.Add();
-                lateness.TellRead(replies[i].Error);
+                slowLeaderLog.LogFailedRead(replies[i].Error);
             }
             if (reads.Remove(replies[i].ReadId, out var read))
                 read.TrySetResult(replies[i].Error);
@@ -455,7 +455,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         }
     }
 
-    void TellLeadership()
+    void OnLeaderChanged()
     {
         knownLeader = status.Leader;
         steps.LeaderChanged(hasLeader: !knownLeader.IsNone);

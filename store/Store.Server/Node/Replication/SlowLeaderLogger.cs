@@ -5,8 +5,8 @@ using Store.Tls;
 namespace Store.Server;
 
 /// <summary>
-/// Tells in etcd's words that reads wait for a leader, and that a leader is late. Alerts count such lines over minutes:
-/// one each few seconds is enough, where etcd has two a second. For the loop's thread.
+/// Logs slow read index requests and late heartbeats with etcd's messages, on the replica thread. Alerts count these
+/// lines over minutes, so one every few seconds is enough.
 /// </summary>
 sealed class SlowLeaderLogger(TimeProvider time, NodeOptions options, ILogger logger)
 {
@@ -18,7 +18,7 @@ sealed class SlowLeaderLogger(TimeProvider time, NodeOptions options, ILogger lo
     long retries;
 
     /// <param name="now">How often a round of reads was asked again since the start.</param>
-    public void TellReads(long now, ulong readId)
+    public void LogSlowReads(long now, ulong readId)
     {
         if (now == retries)
             return;
@@ -27,14 +27,14 @@ sealed class SlowLeaderLogger(TimeProvider time, NodeOptions options, ILogger lo
             ReplicationLog.ReadIndexSlow(logger, readId, "500ms");
     }
 
-    public void TellRead(StoreError error)
+    public void LogFailedRead(StoreError error)
     {
         if (error is not (StoreError.Stopped or StoreError.MemberRebuilding) && failedReads.TryAcquire())
             ReplicationLog.ReadIndexTimedOut(logger, GoDuration.Format(options.RequestTimeout));
     }
 
     /// <param name="skipped">So much later than three intervals.</param>
-    public void TellHeartbeat(TimeSpan skipped)
+    public void LogLateHeartbeat(TimeSpan skipped)
     {
         if (!heartbeats.TryAcquire())
             return;
