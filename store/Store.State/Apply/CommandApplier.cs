@@ -210,7 +210,7 @@ sealed class CommandApplier(
                 answer.Alarms.Add(new AlarmMember { MemberID = member.Value, Alarm = type });
                 break;
         }
-        if (!cluster.HasAlarm(AlarmType.Nospace))
+        if (!cluster.View.IsFull)
             quota.RefusedCost = 0;
         return StoreError.None;
     }
@@ -237,7 +237,7 @@ sealed class CommandApplier(
                 return true;
             case Operation.DiskSpace:
                 cluster.SetDisk(new(command.DiskSpace.MemberId), command.DiskSpace.Level);
-                if (!cluster.HasAlarm(AlarmType.Nospace))
+                if (!cluster.View.IsFull)
                     quota.RefusedCost = 0;
                 return true;
             default:

@@ -35,7 +35,7 @@ sealed class Quota(MvccStore store, LeaseTable leases, ClusterTable cluster)
             return StoreError.None;
         if (cluster.View.IsDiskFull)
             return StoreError.NoSpace;
-        var isFull = cluster.HasAlarm(AlarmType.Nospace) && !Clear(cost, quotaBytes);
+        var isFull = cluster.View.IsFull && !Clear(cost, quotaBytes);
         if (!isFull && (quotaBytes == 0 || LiveBytes + cost <= quotaBytes))
             return StoreError.None;
         refusedJustNow = true;

@@ -22,15 +22,6 @@ sealed class ClusterTable(AppliedBatch batch)
 
     public MembershipConfig Config { get; private set; } = MembershipConfig.Empty;
 
-    /// <summary>Asked for each command.</summary>
-    public bool HasAlarm(AlarmType type)
-    {
-        foreach (var alarm in View.Alarms)
-            if (alarm.Alarm == type)
-                return true;
-        return false;
-    }
-
     public void Restore(IKeyValueEngine engine)
     {
         IEnumerable<EngineRow> Rows(byte[] kind) => engine.Scan(Table.Meta, kind, MetaKeys.EndOf(kind));

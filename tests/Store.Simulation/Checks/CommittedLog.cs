@@ -68,7 +68,7 @@ sealed class CommittedLog
             );
         }
         Model.Apply(entry.Index, command);
-        if (command.Clock is { } clock)
-            Times.Add((Model.Revision.Value, new(command.TimeMs, clock.MonotonicMs, clock.BootId)));
+        if (command.RevisionTime is { } clock)
+            Times.Add((Model.Revision.Value, new(clock.WallMs, clock.MonotonicMs, clock.BootId)));
     }
 }
