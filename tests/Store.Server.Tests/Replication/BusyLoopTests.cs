@@ -103,7 +103,7 @@ public sealed class BusyLoopTests
         await UntilAsync(() => member.Loop.Status.Leader == leader, "the member follows");
         var answers = new Pipe();
         using var connection = new PeerConnection(member.Network, leader, new Pipe().Reader, answers.Writer.AsStream());
-        var link = member.Network.Meet(leader, [cluster.Url(1)])!;
+        var link = member.Network.OnPeerDialed(leader, [cluster.Url(1)])!;
         _ = link.ServeAcceptedAsync(connection, _ => true, link.Stopping);
 
         // Time passes only within the apply. The timers run on the loop's thread then, so no turn comes between.

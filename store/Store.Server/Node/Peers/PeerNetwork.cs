@@ -122,7 +122,7 @@ sealed class PeerNetwork : IAsyncDisposable
     /// A peer has connected, so it can be dialed now. The URLs that it claims are used only if the member is unknown.
     /// </summary>
     /// <returns>Null for an unknown member that names no URL, or if there are too many unknown members.</returns>
-    internal PeerLink? AddUnnamedPeer(NodeId id, IReadOnlyList<string> claimed)
+    internal PeerLink? OnPeerDialed(NodeId id, IReadOnlyList<string> claimed)
     {
         lock (gate)
         {

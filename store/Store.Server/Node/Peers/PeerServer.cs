@@ -81,7 +81,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             http.Abort();
             return;
         }
-        var link = network.AddUnnamedPeer(hello.From, hello.PeerUrls);
+        var link = network.OnPeerDialed(hello.From, hello.PeerUrls);
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(
             http.RequestAborted,
             link?.Stopping ?? CancellationToken.None
