@@ -227,7 +227,7 @@ sealed class CommandApplier(
                 cluster.SetVersion(command.ClusterVersion.Version);
                 return true;
             case Operation.Incarnation:
-                cluster.SetIncarnation(command.Incarnation);
+                cluster.SetIncarnation(command.Incarnation.Value);
                 return true;
             case Operation.RevisionTime:
                 times.Add(new(store.Revision), ClockReading.Of(command.RevisionTime));

@@ -96,5 +96,5 @@ public static class LoggedCommand
             is >= Command.PutFieldNumber
                 and <= Command.ClusterVersionFieldNumber
                 or >= Command.DivergenceFieldNumber
-                and <= Command.RevisionTimeFieldNumber;
+                and <= Command.IncarnationFieldNumber;
 }

@@ -197,7 +197,7 @@ public sealed partial class Replica
         if (next == cluster.Incarnation)
             return;
         incarnationRetryTick = now + options.RequestTimeoutTicks;
-        ProposeAsLeader(new() { Incarnation = next });
+        ProposeAsLeader(new() { Incarnation = new() { Value = next } });
     }
 
     /// <summary>One pair of revision and time a second; none while nothing is written.</summary>

@@ -20,7 +20,7 @@ static class SampleState
         Put("a", lease: 0),
         Put("b", lease: 2),
         new() { RevisionTime = new() { WallMs = 1_700_000_000_000 } },
-        new() { Incarnation = 7 },
+        new() { Incarnation = new() { Value = 7 } },
         Put("a", lease: 0),
         new() { DeleteRange = new() { Key = ByteString.CopyFromUtf8("a") } },
         new() { Compaction = new() { Revision = 2 } },

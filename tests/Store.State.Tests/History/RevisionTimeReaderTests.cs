@@ -52,7 +52,7 @@ public sealed class RevisionTimeReaderTests
     }
 
     [Fact]
-    public void A_member_that_does_not_know_times_has_the_same_hash()
+    public void Times_are_not_part_of_the_running_hash()
     {
         var (knows, does_not) = (History(), History(withTimes: false));
         Assert.Equal("", Pairs(does_not));
@@ -124,7 +124,10 @@ public sealed class RevisionTimeReaderTests
         return machine;
     }
 
-    static void Tell(Machine machine, long timeMs) => machine.Run(new() { RevisionTime = new() { WallMs = timeMs } });
+    static void Tell(Machine machine, long timeMs) =>
+        machine.Run(
+            timeMs == 0 ? new() { LeaseCheckpoint = new() } : new() { RevisionTime = new() { WallMs = timeMs } }
+        );
 
     static long? At(Machine machine, long timeMs) =>
         Assert.Single(machine.View.Times.At(timeMs, isAge: false, machine.View.Revision, new(99_000))).Last

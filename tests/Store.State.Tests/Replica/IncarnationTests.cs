@@ -27,14 +27,14 @@ public sealed class IncarnationTests
     {
         var machine = new Machine();
         machine.Change(ConfigChangeKind.AddVoter, 1, "http://orders-1-0.orders-peers.shop.svc:2380");
-        machine.Run(new() { Incarnation = 0x1234_5678_9abc_def0 });
+        machine.Run(new() { Incarnation = new() { Value = 0x1234_5678_9abc_def0 } });
         ulong Next(string @namespace) => CopiedClusters.Next(machine.View.Cluster, random: 5, @namespace);
         Assert.All(["", "shop"], here => Assert.Equal(0x1234_5678_9abc_def0UL, Next(here)));
         var copy = Next("trial");
         Assert.Equal(0x1234_5678UL, copy >> 32);
         Assert.NotEqual(0x9abc_def0UL, copy & uint.MaxValue);
         Assert.NotEqual(copy, Next("other"));
-        machine.Run(new() { Incarnation = copy });
+        machine.Run(new() { Incarnation = new() { Value = copy } });
         Assert.Equal(copy, Next("trial"));
         // The last member of then was replaced.
         machine.Change(ConfigChangeKind.Update, 1, "http://orders-4-0.orders-peers.trial.svc:2380");
@@ -45,7 +45,7 @@ public sealed class IncarnationTests
     public void It_outlives_a_restart()
     {
         var machine = new Machine();
-        machine.Run(new() { Incarnation = 7 });
+        machine.Run(new() { Incarnation = new() { Value = 7 } });
         Assert.Equal(7UL, new Machine(engine: machine.Engine).View.Cluster.Incarnation);
     }
 
@@ -54,13 +54,13 @@ public sealed class IncarnationTests
     {
         var machine = new Machine();
         machine.Put("key");
-        machine.Run(new() { Incarnation = 7 });
+        machine.Run(new() { Incarnation = new() { Value = 7 } });
         var restored = Restored(machine);
         Assert.Equal(0UL, restored.View.Cluster.Incarnation);
         Assert.Equal([7], restored.View.Cluster.FormerIncarnations);
 
         Assert.Equal([7], Restored(restored).View.Cluster.FormerIncarnations);
-        restored.Run(new() { Incarnation = 8 });
+        restored.Run(new() { Incarnation = new() { Value = 8 } });
         Assert.Equal([8, 7], Restored(restored).View.Cluster.FormerIncarnations);
     }
 
