@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Store.Protocol;
+using static Store.Server.Flag;
 
 namespace Store.Server;
 
@@ -8,13 +9,23 @@ static class AuthTokenFlags
 {
     static readonly TimeSpan LongestLife = TimeSpan.FromDays(3650);
 
+    public static readonly IReadOnlyList<Flag> All =
+    [
+        Text(
+            "auth-token",
+            "simple",
+            "Kind of authentication tokens: simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m."
+        ),
+        Number("auth-token-ttl", "300", "Seconds that a simple token lives without being used."),
+    ];
+
     public static AuthTokenOptions Read(FlagValues flags)
     {
         // Zero is etcd's word for its default.
-        var simple = flags.Number("auth-token-ttl", 0, int.MaxValue) is > 0 and var seconds
+        var simple = flags["auth-token-ttl"].InRange(0, int.MaxValue) is > 0 and var seconds
             ? TimeSpan.FromSeconds(seconds)
             : new AuthTokenOptions().SimpleTimeToLive;
-        return flags.Text("auth-token").Split(',') switch
+        return flags["auth-token"].Text.Split(',') switch
         {
             ["simple"] => new() { SimpleTimeToLive = simple },
             ["jwt", .. var options] => Signed(options) with { SimpleTimeToLive = simple },

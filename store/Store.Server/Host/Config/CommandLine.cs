@@ -23,9 +23,9 @@ public abstract record CommandLine
         try
         {
             var flags = FlagValues.Parse(arguments, environment);
-            if (flags.Boolean("version"))
+            if (flags["version"].Boolean)
                 return new Print(ServerVersion.Text);
-            return flags.Boolean("help") ? new Help(FlagHelp()) : new Serve(ServerOptionsReader.Read(flags));
+            return flags["help"].Boolean ? new Help(FlagHelp()) : new Serve(ServerOptionsReader.Read(flags));
         }
         catch (ConfigurationException exception)
         {

@@ -31,16 +31,15 @@ static class FeatureGates
         ("TxnModeWriteWithSharedBuffer", Beta, true, "experimental-txn-mode-write-with-shared-buffer"),
     ];
 
-    /// <summary>The gates that are given, by name or with all of their stage.</summary>
-    /// <exception cref="ConfigurationException">The value has another form, or names a gate that does not exist.</exception>
-    public static Dictionary<string, bool> Read(FlagValues flags)
+    /// <summary>Returns whether the gate or its old flag enables a feature that is off by default.</summary>
+    public static bool IsOn(FlagValues flags, string name) =>
+        Read(flags).GetValueOrDefault(name) || flags[Known.Single(gate => gate.Name == name).OldFlag!].Boolean;
+
+    /// <summary>Returns the gates that are set, by name or by stage.</summary>
+    static Dictionary<string, bool> Read(FlagValues flags)
     {
         var gates = new Dictionary<string, bool>(StringComparer.Ordinal);
-        foreach (
-            var gate in flags
-                .Text(Flag)
-                .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-        )
+        foreach (var gate in flags[Flag].List)
         {
             if (gate.Split('=', 2, StringSplitOptions.TrimEntries) is not [var name, var value])
                 throw Unreadable($"missing bool value for {gate}; write {gate}=true");
@@ -72,7 +71,7 @@ static class FeatureGates
                 gate.Name,
                 gate.Stage,
                 given.TryGetValue(gate.Name, out var on) ? on
-                    : gate.OldFlag is { } flag && flags.Has(flag) ? flags.Boolean(flag)
+                    : gate.OldFlag is { } flag && flags[flag].IsGiven ? flags[flag].Boolean
                     : gate.Default
             )),
         ];

@@ -24,4 +24,20 @@ sealed record Flag(string Name, FlagKind Kind, string Default, string Help, stri
 
     /// <summary>The name in the environment, without prefix: data-dir is ETCD_DATA_DIR and STORE_DATA_DIR.</summary>
     public string EnvironmentName => Name.Replace('-', '_').ToUpperInvariant();
+
+    /// <summary>Stores the value in the options. Null for a flag that is read together with others.</summary>
+    public Func<ServerOptions, FlagValue, ServerOptions>? Apply { get; init; }
+
+    public Flag Sets(Func<ServerOptions, FlagValue, ServerOptions> apply) => this with { Apply = apply };
+
+    public static Flag Text(string name, string value, string help, string? notYet = null) =>
+        new(name, FlagKind.Text, value, help, notYet);
+
+    public static Flag Boolean(string name, string value, string help) => new(name, FlagKind.Boolean, value, help);
+
+    public static Flag Number(string name, string value, string help) => new(name, FlagKind.Number, value, help);
+
+    public static Flag Duration(string name, string value, string help) => new(name, FlagKind.Duration, value, help);
+
+    public static Flag Size(string name, string value, string help) => new(name, FlagKind.Size, value, help);
 }

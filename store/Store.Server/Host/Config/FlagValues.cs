@@ -9,9 +9,6 @@ namespace Store.Server;
 sealed class FlagValues
 {
     readonly Dictionary<string, string> given = new(StringComparer.Ordinal);
-
-    /// <summary>Settings whose value came under an old name: the new one, where both are given, counts.</summary>
-    readonly HashSet<string> byOldName = new(StringComparer.Ordinal);
     readonly List<string> notices = [];
 
     FlagValues() { }
@@ -26,7 +23,7 @@ sealed class FlagValues
         var values = new FlagValues();
         values.ReadArguments(arguments);
         values.ReadEnvironment(environment);
-        if (values.Text("config-file") is { Length: > 0 } path && !values.Has("version") && !values.Has("help"))
+        if (values["config-file"].Text is { Length: > 0 } path && !values["version"].IsGiven && !values["help"].IsGiven)
             values.ReadFile(path);
         foreach (var (name, value) in values.given)
         {
@@ -47,26 +44,12 @@ sealed class FlagValues
 
     public bool FromFile { get; private set; }
 
-    public bool Has(string name) => given.ContainsKey(name);
+    /// <summary>If a flag is given under both its name and its old name, the current name wins.</summary>
+    public FlagValue this[string name] =>
+        new(FlagTable.ByName[name], given.GetValueOrDefault(name) ?? given.GetValueOrDefault("experimental-" + name), notices);
 
-    public string Text(string name) => given.GetValueOrDefault(name) ?? FlagTable.ByName[name].Default;
-
-    public bool Boolean(string name) => FlagSyntax.Boolean(Text(name))!.Value;
-
-    public long Number(string name) => FlagSyntax.Number(Text(name))!.Value;
-
-    public TimeSpan Duration(string name) => GoDuration.Parse(Text(name))!.Value;
-
-    public long Size(string name) => FlagSyntax.Size(Text(name))!.Value;
-
-    /// <summary>The value as a number within bounds.</summary>
-    public int Number(string name, int min, int max)
-    {
-        var value = Number(name);
-        return value >= min && value <= max
-            ? (int)value
-            : throw new ConfigurationException($"--{name} must be between {min} and {max}, not {value}");
-    }
+    /// <summary>The given flags, under their current names.</summary>
+    HashSet<string> GivenNames => [.. given.Keys.Select(name => FlagTable.ByName[name].NewName ?? name)];
 
     /// <summary>
     /// As in etcd, a variable that a flag would hide is an error: one of the two was forgotten, and nobody can tell
@@ -79,7 +62,7 @@ sealed class FlagValues
         var hasFile =
             given.ContainsKey("config-file")
             || prefixes.Any(prefix => environment(prefix + "CONFIG_FILE") is { Length: > 0 });
-        HashSet<string> onCommandLine = [.. given.Keys];
+        var onCommandLine = GivenNames;
         foreach (var flag in FlagTable.Settings)
         {
             foreach (var prefix in prefixes)
@@ -105,13 +88,12 @@ sealed class FlagValues
 
     void ReadFile(string path)
     {
-        var ignored = given.Keys.Where(name => name != "config-file").Order(StringComparer.Ordinal).ToArray();
+        var ignored = GivenNames.Where(name => name != "config-file").Order(StringComparer.Ordinal).ToArray();
         if (ignored.Length > 0)
             notices.Add(
                 $"--config-file {path} is all that counts; these are ignored: --{string.Join(", --", ignored)}"
             );
         given.Clear();
-        byOldName.Clear();
         foreach (var (flag, value) in ConfigFile.Read(path, notices))
             Set(flag, value, $"{flag.Name} in {path}");
         FromFile = true;
@@ -156,20 +138,11 @@ sealed class FlagValues
         };
         if (!valid)
             throw new ConfigurationException($"invalid value \"{value}\" for {source}: expected {form}");
-        if (flag.NewName is not { } name)
-        {
-            // As in etcd each of these adds to the ones before; of others the last counts.
-            given[flag.Name] =
-                flag.Name == FeatureGates.Flag && given.TryGetValue(flag.Name, out var before)
-                    ? $"{before},{value}"
-                    : value;
-            byOldName.Remove(flag.Name);
-        }
-        else if (!given.ContainsKey(name) || byOldName.Contains(name))
-        {
-            given[name] = value;
-            byOldName.Add(name);
-        }
+        // As in etcd, --feature-gates accumulates. Of other repeated flags, the last one wins.
+        given[flag.Name] =
+            flag.Name == FeatureGates.Flag && given.TryGetValue(flag.Name, out var before)
+                ? $"{before},{value}"
+                : value;
     }
 
     static ConfigurationException Unknown(string name) =>

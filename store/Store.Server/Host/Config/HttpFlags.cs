@@ -1,20 +1,28 @@
-using System.Collections.Immutable;
+using static Store.Server.Flag;
 
 namespace Store.Server;
 
 /// <summary>The flags of plain HTTP: gateway, origins, host names.</summary>
 static class HttpFlags
 {
+    public static readonly IReadOnlyList<Flag> All =
+    [
+        Text(
+            "cors",
+            "*",
+            "Origins whose pages may call over HTTP: a list, or '*'. If not given, only pages of the store's own may."
+        ),
+        Text("host-whitelist", "*", "Host names accepted in cleartext HTTP requests: a list, or '*'."),
+        Boolean("enable-grpc-gateway", "true", "Serve the JSON gateway at /v3/."),
+    ];
+
     public static HttpOptions Read(FlagValues flags) =>
         new()
         {
-            Gateway = flags.Boolean("enable-grpc-gateway"),
-            Origins = Split(flags.Text("cors")),
-            OriginsAreGiven = flags.Has("cors"),
-            Hosts = Split(flags.Text("host-whitelist")),
-            HostsAreGiven = flags.Has("host-whitelist"),
+            Gateway = flags["enable-grpc-gateway"].Boolean,
+            Origins = flags["cors"].List,
+            OriginsAreGiven = flags["cors"].IsGiven,
+            Hosts = flags["host-whitelist"].List,
+            HostsAreGiven = flags["host-whitelist"].IsGiven,
         };
-
-    static ImmutableArray<string> Split(string text) =>
-        [.. text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)];
 }

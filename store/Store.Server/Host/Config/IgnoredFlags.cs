@@ -1,3 +1,5 @@
+using static Store.Server.Flag;
+
 namespace Store.Server;
 
 /// <summary>
@@ -10,7 +12,9 @@ static class IgnoredFlags
         OldDiscovery = "A discovery takes as long as its requests may.",
         OldProxy = "For the proxy of v2.";
 
-    public static readonly IReadOnlyList<Flag> All =
+    public static IEnumerable<Flag> All => Declared.Select(flag => flag with { IsIdle = true });
+
+    static readonly IReadOnlyList<Flag> Declared =
     [
         Number("snapshot-count", "10000", "The log is cut by what members may need."),
         Number("max-snapshots", "5", "Snapshots are kept only while they are sent."),
@@ -50,14 +54,4 @@ static class IgnoredFlags
         Number("proxy-refresh-interval", "30000", OldProxy),
         Number("proxy-write-timeout", "5000", OldProxy),
     ];
-
-    static Flag Text(string name, string value, string why) => Idle(new(name, FlagKind.Text, value, why));
-
-    static Flag Boolean(string name, string value, string why) => Idle(new(name, FlagKind.Boolean, value, why));
-
-    static Flag Number(string name, string value, string why) => Idle(new(name, FlagKind.Number, value, why));
-
-    static Flag Duration(string name, string value, string why) => Idle(new(name, FlagKind.Duration, value, why));
-
-    static Flag Idle(Flag flag) => flag with { IsIdle = true };
 }

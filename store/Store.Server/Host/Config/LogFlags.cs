@@ -1,7 +1,7 @@
-using System.Collections.Immutable;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Store.Protocol;
+using static Store.Server.Flag;
 
 namespace Store.Server;
 
@@ -10,14 +10,22 @@ static class LogFlags
 {
     const string Journal = "systemd/journal";
 
+    public static readonly IReadOnlyList<Flag> All =
+    [
+        Text("log-outputs", "default", "'default' (stderr), or a list of 'stderr', 'stdout' and paths of files."),
+        Text("log-level", "info", "debug, info, warn, error, panic or fatal."),
+        Text("log-format", "json", "'json' or 'console'."),
+        Boolean("enable-log-rotation", "false", "Put log files aside when they are full."),
+        Text(
+            "log-rotation-config-json",
+            "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\": false}",
+            "Megabytes of a log file, days and number of those put aside (0: no limit)."
+        ),
+    ];
+
     public static LogOptions Read(FlagValues flags)
     {
-        ImmutableArray<string> outputs =
-        [
-            .. flags
-                .Text("log-outputs")
-                .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
-        ];
+        var outputs = flags["log-outputs"].List;
         if (outputs.IsEmpty)
             throw new ConfigurationException("--log-outputs must not be empty");
         if (outputs.Length > 1 && outputs.Contains("default"))
@@ -29,15 +37,15 @@ static class LogFlags
             flags.Notice($"--log-outputs {Journal}: lines go to standard error, from where systemd takes them");
             outputs = [.. outputs.Select(output => output == Journal ? "stderr" : output).Distinct()];
         }
-        var rotates = flags.Boolean("enable-log-rotation");
+        var rotates = flags["enable-log-rotation"].Boolean;
         if (rotates && !outputs.Any(LogOptions.IsFile))
             throw new ConfigurationException("--enable-log-rotation needs a file in --log-outputs");
         return new()
         {
-            Level = Level(flags.Text("log-level")),
-            Json = ServerOptionsReader.OneOf(flags, "log-format", "json", "console") == "json",
+            Level = Level(flags["log-level"].Text),
+            Json = flags["log-format"].OneOf("json", "console") == "json",
             Outputs = outputs,
-            Rotation = rotates ? Rotation(flags.Text("log-rotation-config-json")) : null,
+            Rotation = rotates ? Rotation(flags["log-rotation-config-json"].Text) : null,
         };
     }
 

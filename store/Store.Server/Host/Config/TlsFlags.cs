@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net.Security;
 using System.Security.Authentication;
 using Store.Protocol;
+using static Store.Server.Flag;
 
 namespace Store.Server;
 
@@ -10,6 +11,43 @@ static class TlsFlags
 {
     /// <summary>etcd has it in `--config-file` alone.</summary>
     public const string ClientNames = "client-cert-allowed-cn";
+
+    public static readonly IReadOnlyList<Flag> All =
+    [
+        Text("cert-file", "", "Certificate of this member for clients; PEM, read anew for every handshake."),
+        Text("key-file", "", "Key of --cert-file."),
+        Text(
+            "client-cert-file",
+            "",
+            "Certificate for connections to client ports; must be readable with --client-key-file."
+        ),
+        Text("client-key-file", "", "Key of --client-cert-file."),
+        Boolean("client-cert-auth", "false", "Require certificates of clients."),
+        Text("client-crl-file", "", "Revoked client certificates."),
+        Text(ClientNames, "", "Ours: common names, one of which client certificates must carry: a,b,..."),
+        Text("client-cert-allowed-hostname", "", "Host names, one of which client certificates must carry: a,b,..."),
+        Text("trusted-ca-file", "", "Authorities of client certificates; client certificates are then required."),
+        Boolean("auto-tls", "false", "Serve clients with a certificate made here when none is given."),
+        Text("peer-cert-file", "", "Certificate for peers."),
+        Text("peer-key-file", "", "Key for peers."),
+        Text("peer-client-cert-file", "", "Certificate for outgoing peer connections."),
+        Text("peer-client-key-file", "", "Key for outgoing peer connections."),
+        Boolean("peer-client-cert-auth", "false", "Require certificates of peers."),
+        Text("peer-trusted-ca-file", "", "Authorities of peer certificates; certificates of peers are then required."),
+        Text("peer-cert-allowed-cn", "", "Common names, one of which peer certificates must carry: a,b,..."),
+        Text("peer-cert-allowed-hostname", "", "Host names, one of which peer certificates must carry: a,b,..."),
+        Boolean("peer-auto-tls", "false", "Talk to peers with a certificate made here when none is given."),
+        Number("self-signed-cert-validity", "1", "Years of certificates made here."),
+        Text("peer-crl-file", "", "Revoked peer certificates."),
+        Boolean(
+            "peer-skip-client-san-verification",
+            "false",
+            "Let peers come from addresses that their certificates do not name."
+        ),
+        Text("cipher-suites", "", "Cipher suites of TLS 1.2, by IANA's names: a,b,..."),
+        Text("tls-min-version", "TLS1.2", "Lowest TLS version."),
+        Text("tls-max-version", "", "Highest TLS version."),
+    ];
 
     public static TlsOptions Clients(FlagValues flags) =>
         Allow(
@@ -27,12 +65,12 @@ static class TlsFlags
             Read(flags, "peer-", "peer-", "peer-auto-tls", "peer-client-cert-auth")
         ) with
         {
-            SkipClientSanVerification = flags.Boolean("peer-skip-client-san-verification"),
+            SkipClientSanVerification = flags["peer-skip-client-san-verification"].Boolean,
         };
 
     static TlsOptions Allow(FlagValues flags, string namesFlag, string hostsFlag, TlsOptions options)
     {
-        var (names, hosts) = (List(flags, namesFlag), List(flags, hostsFlag));
+        var (names, hosts) = (flags[namesFlag].List, flags[hostsFlag].List);
         return names.Length > 0 && hosts.Length > 0
             ? throw new ConfigurationException(
                 $"--{namesFlag} and --{hostsFlag} are mutually exclusive; give one of them"
@@ -66,11 +104,11 @@ static class TlsFlags
             KeyFile = key,
             DialCertFile = dialCert,
             DialKeyFile = dialKey,
-            TrustedCaFile = flags.Text(prefix + "trusted-ca-file"),
-            CrlFile = flags.Text(crlPrefix + "crl-file"),
-            ClientCertAuth = flags.Boolean(auth),
-            SelfSigned = flags.Boolean(auto) && cert.Length == 0,
-            SelfSignedYears = flags.Number("self-signed-cert-validity", 1, 100),
+            TrustedCaFile = flags[prefix + "trusted-ca-file"].Text,
+            CrlFile = flags[crlPrefix + "crl-file"].Text,
+            ClientCertAuth = flags[auth].Boolean,
+            SelfSigned = flags[auto].Boolean && cert.Length == 0,
+            SelfSignedYears = flags["self-signed-cert-validity"].InRange(1, 100),
             Protocols = protocols,
             CipherSuites = suites,
         };
@@ -78,7 +116,7 @@ static class TlsFlags
 
     static (string Cert, string Key) Pair(FlagValues flags, string certFlag, string keyFlag)
     {
-        var (cert, key) = (flags.Text(certFlag), flags.Text(keyFlag));
+        var (cert, key) = (flags[certFlag].Text, flags[keyFlag].Text);
         return cert.Length > 0 == key.Length > 0
             ? (cert, key)
             : throw new ConfigurationException(
@@ -94,10 +132,10 @@ static class TlsFlags
         );
         if (min > max)
             throw new ConfigurationException(
-                $"min version ({flags.Text("tls-min-version")}) is greater than max version"
-                    + $" ({flags.Text("tls-max-version")})"
+                $"min version ({flags["tls-min-version"].Text}) is greater than max version"
+                    + $" ({flags["tls-max-version"].Text})"
             );
-        ImmutableArray<TlsCipherSuite> suites = [.. List(flags, "cipher-suites").Select(Suite)];
+        ImmutableArray<TlsCipherSuite> suites = [.. flags["cipher-suites"].List.Select(Suite)];
         if (min == SslProtocols.Tls13 && suites.Length > 0)
             throw new ConfigurationException("cipher suites cannot be configured when only TLS1.3 is enabled");
         // The list is for TLS 1.2, as it is for Go: the suites of 1.3 are always there.
@@ -113,7 +151,7 @@ static class TlsFlags
     }
 
     static SslProtocols Version(FlagValues flags, string flag, SslProtocols otherwise) =>
-        flags.Text(flag) switch
+        flags[flag].Text switch
         {
             "" => otherwise,
             "TLS1.2" => SslProtocols.Tls12,
@@ -133,7 +171,4 @@ static class TlsFlags
             ? suite
             : throw new ConfigurationException($"unexpected TLS cipher suite \"{name}\" in --cipher-suites");
     }
-
-    static ImmutableArray<string> List(FlagValues flags, string flag) =>
-        [.. flags.Text(flag).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)];
 }

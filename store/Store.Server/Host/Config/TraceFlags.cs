@@ -1,16 +1,26 @@
 using Store.Protocol;
+using static Store.Server.Flag;
 
 namespace Store.Server;
 
 /// <summary>The flags of traces.</summary>
 static class TraceFlags
 {
+    public static readonly IReadOnlyList<Flag> All =
+    [
+        Boolean("enable-distributed-tracing", "false", "Send traces over OTLP."),
+        Text("distributed-tracing-address", "localhost:4317", "Host and port of the collector."),
+        Text("distributed-tracing-service-name", "etcd", "Service name in traces."),
+        Text("distributed-tracing-instance-id", "", "Instance id in traces."),
+        Number("distributed-tracing-sampling-rate", "0", "Traces of a million calls that bring none."),
+    ];
+
     /// <summary>Null: none.</summary>
     public static TraceOptions? Read(FlagValues flags)
     {
-        if (!flags.Boolean("enable-distributed-tracing"))
+        if (!flags["enable-distributed-tracing"].Boolean)
             return null;
-        var address = flags.Text("distributed-tracing-address");
+        var address = flags["distributed-tracing-address"].Text;
         if (
             !Uri.TryCreate($"http://{address}", UriKind.Absolute, out var uri)
             || uri.AbsolutePath != "/"
@@ -22,9 +32,9 @@ static class TraceFlags
         return new()
         {
             Address = address,
-            ServiceName = flags.Text("distributed-tracing-service-name"),
-            InstanceId = flags.Text("distributed-tracing-instance-id"),
-            SamplesPerMillion = flags.Number("distributed-tracing-sampling-rate", 0, 1_000_000),
+            ServiceName = flags["distributed-tracing-service-name"].Text,
+            InstanceId = flags["distributed-tracing-instance-id"].Text,
+            SamplesPerMillion = flags["distributed-tracing-sampling-rate"].InRange(0, 1_000_000),
         };
     }
 }
