@@ -15,7 +15,7 @@ static class LeadershipHandover
         var (self, leader) = (status.Id.ToString(), status.Leader.ToString());
         if (!loop.IsLeader)
         {
-            Log.TransferNotLeading(logger, self, leader);
+            StartupLog.TransferNotLeading(logger, self, leader);
             return;
         }
         // Active is false for every follower for a moment after each quorum check.
@@ -26,12 +26,12 @@ static class LeadershipHandover
         if (target is null)
         {
             if (status.Config.Voters.Count == 1)
-                Log.TransferAlone(logger, self, leader);
+                StartupLog.TransferAlone(logger, self, leader);
             else
-                Log.TransferFailed(logger, self, StatusMapping.ToStatus(StoreError.UnhealthyCluster).Detail);
+                StartupLog.TransferFailed(logger, self, StatusMapping.ToStatus(StoreError.UnhealthyCluster).Detail);
             return;
         }
-        Log.TransferStarting(logger, self, leader, target.Id.ToString());
+        StartupLog.TransferStarting(logger, self, leader, target.Id.ToString());
         var started = TimeProvider.System.GetTimestamp();
         try
         {
@@ -39,13 +39,13 @@ static class LeadershipHandover
                 .WaitAsync(TimeSpan.FromMilliseconds(2 * options.ElectionTimeoutMs));
             var took = GoDuration.Format(TimeProvider.System.GetElapsedTime(started));
             if (error == StoreError.None)
-                Log.TransferFinished(logger, self, leader, target.Id.ToString(), took);
+                StartupLog.TransferFinished(logger, self, leader, target.Id.ToString(), took);
             else
-                Log.TransferFailed(logger, self, StatusMapping.ToStatus(error).Detail);
+                StartupLog.TransferFailed(logger, self, StatusMapping.ToStatus(error).Detail);
         }
         catch (TimeoutException)
         {
-            Log.TransferFailed(logger, self, "the transfer timed out");
+            StartupLog.TransferFailed(logger, self, "the transfer timed out");
         }
     }
 }

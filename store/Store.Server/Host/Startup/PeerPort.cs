@@ -82,7 +82,7 @@ sealed class PeerPort : IAsyncDisposable
             throw Taken(e.Message);
         }
         foreach (var url in urls)
-            Log.ServingPeers(logger, url.ToString());
+            StartupLog.ServingPeers(logger, url.ToString());
         return new(application);
     }
 

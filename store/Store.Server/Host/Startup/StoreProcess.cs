@@ -65,7 +65,7 @@ public static class StoreProcess
     {
         using var logging = LoggerFactory.Create(builder => builder.SetMinimumLevel(LogLevel.Trace).AddProvider(lines));
         var logger = logging.CreateLogger("Store");
-        using var signals = new StopSignals(signal => Log.Stopping(logger, signal));
+        using var signals = new StopSignals(signal => StartupLog.Stopping(logger, signal));
         try
         {
             return await RunAsync(options, lines, logging, logger, signals.Stopping);
@@ -86,7 +86,7 @@ public static class StoreProcess
     {
         LogStart(options, logger);
         foreach (var notice in options.Notices)
-            Log.ConfigurationNotice(logger, notice);
+            StartupLog.ConfigurationNotice(logger, notice);
         var tls = TlsStartup.ForClients(options, TimeProvider.System, logger);
         MetricRegistration.RegisterAll(options.FeatureGates);
         using var traces = OtlpTraces.Start(options.Traces, ServerVersion.Etcd);
@@ -133,7 +133,7 @@ public static class StoreProcess
                 return await ExitAsync(end);
             }
 
-            Log.Closing(
+            StartupLog.Closing(
                 logger,
                 options.Name,
                 options.DataDirectory,
@@ -143,7 +143,7 @@ public static class StoreProcess
             await LeadershipHandover.RunAsync(options, node.Loop, logger);
         }
 
-        Log.Closed(
+        StartupLog.Closed(
             logger,
             options.Name,
             options.DataDirectory,
@@ -174,11 +174,11 @@ public static class StoreProcess
                 foreach (var port in ports.Clients)
                     LogServing(port, logger);
                 foreach (var port in ports.Metrics)
-                    Log.ServingMetrics(logger, port.EndPoint.ToString()!);
+                    StartupLog.ServingMetrics(logger, port.EndPoint.ToString()!);
                 if (ClientApi.PeerSecurityOf(options, node.Loop).Warning is { } warning)
-                    Log.PeersOpen(logger, warning);
+                    StartupLog.PeersOpen(logger, warning);
                 LogServing(options, node.Identity, logger);
-                Log.Ready(logger);
+                StartupLog.Ready(logger);
                 SystemdNotifier.NotifyReady(logger);
             }
 
@@ -210,7 +210,7 @@ public static class StoreProcess
             await ReadyAsync(options, node, stopping);
             if (node.Loop.HasLeader)
                 continue;
-            Log.ContentNotCompared(logger);
+            StartupLog.ContentNotCompared(logger);
             return;
         }
     }
@@ -221,11 +221,11 @@ public static class StoreProcess
         if (port.Protocols.Contains(ClientProtocol.Tls))
             TlsLog.ServingSecurely(logger, traffic, port.EndPoint.ToString()!);
         if (port.Protocols.Contains(ClientProtocol.Http1))
-            Log.ServingInsecurely(logger, traffic, port.EndPoint.ToString()!);
+            StartupLog.ServingInsecurely(logger, traffic, port.EndPoint.ToString()!);
     }
 
     static void LogServing(ServerOptions options, MemberIdentity identity, ILogger logger) =>
-        Log.Serving(
+        StartupLog.Serving(
             logger,
             identity.MemberId.ToString(),
             options.InitialAdvertisePeerUrls,
@@ -258,15 +258,15 @@ public static class StoreProcess
     static void LogStart(ServerOptions options, ILogger logger)
     {
         foreach (var variable in UnknownVariables())
-            Log.VariableUnknown(logger, variable);
+            StartupLog.VariableUnknown(logger, variable);
         if (!logger.IsEnabled(LogLevel.Information))
             return;
-        Log.Running(logger, RedactedArguments.All);
+        StartupLog.Running(logger, RedactedArguments.All);
         if (options.DefaultHost is { } host)
-            Log.HostDetected(logger, host.ToString());
-        Log.PeerListeners(logger, options.ListenPeerUrls.Select(url => url.OriginalString));
-        Log.ClientListeners(logger, options.ListenClientUrls.Select(url => url.OriginalString));
-        Log.Write(
+            StartupLog.HostDetected(logger, host.ToString());
+        StartupLog.PeerListeners(logger, options.ListenPeerUrls.Select(url => url.OriginalString));
+        StartupLog.ClientListeners(logger, options.ListenClientUrls.Select(url => url.OriginalString));
+        StartupLog.Write(
             logger,
             LogLevel.Information,
             "Starting",
@@ -274,9 +274,9 @@ public static class StoreProcess
             StartupLogFields.Of(options, Directory.Exists(Path.Combine(options.DataDirectory, "member")))
         );
         if (options.QuotaBytes == ServerOptions.QuotaDefaultBytes)
-            Log.DefaultQuota(logger, options.QuotaBytes, ByteSize.Of(options.QuotaBytes));
+            StartupLog.DefaultQuota(logger, options.QuotaBytes, ByteSize.Of(options.QuotaBytes));
         else if (options.QuotaBytes > 0)
-            Log.Quota(logger, options.QuotaBytes, ByteSize.Of(options.QuotaBytes));
+            StartupLog.Quota(logger, options.QuotaBytes, ByteSize.Of(options.QuotaBytes));
     }
 
     /// <summary>Mistyped ones do nothing, and nobody would notice.</summary>

@@ -11,7 +11,7 @@ static class SystemdNotifier
     {
         if (Environment.GetEnvironmentVariable("NOTIFY_SOCKET") is not { Length: > 1 } name)
             return;
-        Log.Notifying(logger);
+        StartupLog.Notifying(logger);
         try
         {
             using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
@@ -20,11 +20,11 @@ static class SystemdNotifier
             // '@' stands for the zero byte before an abstract name.
             socket.Connect(new UnixDomainSocketEndPoint(name[0] == '@' ? '\0' + name[1..] : name));
             socket.Send(Encoding.ASCII.GetBytes("READY=1"));
-            Log.Notified(logger);
+            StartupLog.Notified(logger);
         }
         catch (SocketException exception)
         {
-            Log.NotNotified(logger, exception.Message);
+            StartupLog.NotNotified(logger, exception.Message);
         }
     }
 }

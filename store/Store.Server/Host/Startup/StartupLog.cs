@@ -2,9 +2,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Store.Server;
 
-/// <summary>Everything this process says, in one place; the words follow etcd's where operators grep for
-/// them.</summary>
-static partial class Log
+/// <summary>Log messages of startup and shutdown. They match etcd's where operators search for them.</summary>
+static partial class StartupLog
 {
     /// <summary>A line whose text is known at run time alone, or whose fields have names that no parameter can
     /// have.</summary>
