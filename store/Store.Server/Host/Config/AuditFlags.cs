@@ -20,9 +20,7 @@ static class AuditFlags
     /// <summary>Null: there is none.</summary>
     public static AuditOptions? Read(FlagValues flags)
     {
-        var level = Enum.Parse<AuditLevel>(
-            flags["audit-log-level"].OneOf("None", "Metadata", "Request")
-        );
+        var level = Enum.Parse<AuditLevel>(flags["audit-log-level"].OneOf("None", "Metadata", "Request"));
         if (flags["audit-log-path"].Text is not { Length: > 0 } path || level == AuditLevel.None)
             return null;
         return new(

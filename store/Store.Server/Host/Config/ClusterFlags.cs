@@ -156,10 +156,7 @@ static class ClusterFlags
 
     static ImmutableArray<string> Urls(FlagValues flags, string name)
     {
-        ImmutableArray<string> urls =
-        [
-            .. flags[name].List.Select(u => Url(name, u)).Order(StringComparer.Ordinal),
-        ];
+        ImmutableArray<string> urls = [.. flags[name].List.Select(u => Url(name, u)).Order(StringComparer.Ordinal)];
         return urls.IsEmpty ? throw new ConfigurationException($"--{name} must not be empty") : urls;
     }
 

@@ -34,9 +34,10 @@ static class CompactionFlags
             };
         }
 
-        if ((number is { } count ? count : GoDuration.Parse(text)?.TotalHours) > FlagValue.LongestPeriod.TotalHours)
+        var maxHours = FlagValue.LongestPeriod.TotalHours;
+        if ((number is { } count ? count : GoDuration.Parse(text)?.TotalHours) > maxHours)
             throw new ConfigurationException(
-                $"--auto-compaction-retention must be at most {FlagValue.LongestPeriod.TotalHours:0}h (10 years), not '{text}'"
+                $"--auto-compaction-retention must be at most {maxHours:0}h (10 years), not '{text}'"
             );
         var period = number is { } hours and >= 0 ? TimeSpan.FromHours(hours) : GoDuration.Parse(text);
         if (period is not { Ticks: >= 0 } time)

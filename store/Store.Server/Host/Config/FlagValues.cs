@@ -46,7 +46,11 @@ sealed class FlagValues
 
     /// <summary>If a flag is given under both its name and its old name, the current name wins.</summary>
     public FlagValue this[string name] =>
-        new(FlagTable.ByName[name], given.GetValueOrDefault(name) ?? given.GetValueOrDefault("experimental-" + name), notices);
+        new(
+            FlagTable.ByName[name],
+            given.GetValueOrDefault(name) ?? given.GetValueOrDefault("experimental-" + name),
+            notices
+        );
 
     /// <summary>The given flags, under their current names.</summary>
     HashSet<string> GivenNames => [.. given.Keys.Select(name => FlagTable.ByName[name].NewName ?? name)];

@@ -28,17 +28,25 @@ static class IntegrityFlags
         {
             AtStart = FeatureGates.IsOn(flags, "InitialCorruptCheck"),
             Interval = flags["corrupt-check-time"].TimerPeriod(),
-            AfterCompactionInterval = FeatureGates.IsOn(flags, "CompactHashCheck") ? Positive(flags["compact-hash-check-time"]) : TimeSpan.Zero,
+            AfterCompactionInterval = FeatureGates.IsOn(flags, "CompactHashCheck")
+                ? Positive(flags["compact-hash-check-time"])
+                : TimeSpan.Zero,
             ScrubInterval = ScrubInterval(flags["scrub-interval"]),
             ScrubBytesPerSecond = ScrubRate(flags["scrub-bytes-per-second"]),
         };
 
     static TimeSpan ScrubInterval(FlagValue flag) =>
-        flag.Duration.TotalHours is >= 0 and <= 720 ? flag.Duration : throw flag.MustBe("between 0s, which disables the scrubber, and 720h");
+        flag.Duration.TotalHours is >= 0 and <= 720
+            ? flag.Duration
+            : throw flag.MustBe("between 0s, which disables the scrubber, and 720h");
 
     static long ScrubRate(FlagValue flag) =>
-        flag.Size >= 64 << 10 ? flag.Size : throw flag.MustBe("at least 64KiB; to disable the scrubber, set --scrub-interval=0s");
+        flag.Size >= 64 << 10
+            ? flag.Size
+            : throw flag.MustBe("at least 64KiB; to disable the scrubber, set --scrub-interval=0s");
 
     static TimeSpan Positive(FlagValue flag) =>
-        flag.Duration > TimeSpan.Zero ? flag.TimerPeriod() : throw flag.MustBe($">0 (set to {flag.Duration.TotalSeconds}s)");
+        flag.Duration > TimeSpan.Zero
+            ? flag.TimerPeriod()
+            : throw flag.MustBe($">0 (set to {flag.Duration.TotalSeconds}s)");
 }

@@ -40,9 +40,12 @@ static class ServerOptionsReader
             FeatureGates = FeatureGates.All(flags),
             Integrity = IntegrityFlags.Read(flags),
             Http = HttpFlags.Read(flags),
-            AuthRequirement = flags[AuthRequirement.Flag].Boolean ? new(flags[AuthRequirement.PasswordFlag].Text) : null,
+            AuthRequirement = flags[AuthRequirement.Flag].Boolean
+                ? new(flags[AuthRequirement.PasswordFlag].Text)
+                : null,
             AuthTokens = AuthTokenFlags.Read(flags),
             Log = LogFlags.Read(flags),
+            Warnings = new(flags["warning-apply-duration"].Duration, flags["warning-unary-request-duration"].Duration),
             Audit = AuditFlags.Read(flags),
             Traces = TraceFlags.Read(flags),
         };
