@@ -135,7 +135,7 @@ public sealed class SlowWriteTests
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         cluster[0].Pause();
-        foreach (var command in new[] { "requests", "profile" })
+        foreach (var command in new[] { "requests", "threads" })
         {
             var (code, _, error) = await StoreUnderTest.RunAsync(
                 StoreUnderTest.Executable,

@@ -9,10 +9,11 @@ static class ServerOptionsReader
 
     public static ServerOptions Read(FlagValues flags)
     {
-        var options = ReadGroups(flags);
+        var options = ClusterFlags.Read(flags);
         foreach (var flag in FlagTable.All)
             if (flag is { Apply: { } apply, NewName: null })
                 options = apply(options, flags[flag.Name]);
+        options = ReadGroups(options, flags);
         RequireV2Stage(flags);
         if (flags["enable-v2"].Boolean || flags["experimental-enable-v2v3"].Text.Length > 0)
             flags.Notice("--enable-v2: there is no v2 API here, and /v2/ answers 404; clients need the v3 API");
@@ -20,12 +21,11 @@ static class ServerOptionsReader
     }
 
     /// <summary>Reads the flags that are validated together.</summary>
-    static ServerOptions ReadGroups(FlagValues flags)
+    static ServerOptions ReadGroups(ServerOptions options, FlagValues flags)
     {
-        var member = ClusterFlags.Read(flags);
         var (mode, period, revisions) = CompactionFlags.Read(flags);
         var memory = MemoryFlags.Read(flags);
-        return member with
+        return options with
         {
             Discovery = DiscoveryFlags.Read(flags),
             AutoCompactionMode = mode,
