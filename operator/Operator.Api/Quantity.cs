@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -42,6 +43,7 @@ public readonly partial record struct Quantity(string Text)
             _ => Math.Pow(10, int.Parse(suffix[1..], CultureInfo.InvariantCulture)),
         };
 
+    [SuppressMessage("Design", "MA0023", Justification = "The CRD shares the pattern, and its groups are used.")]
     [GeneratedRegex(Pattern, RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Syntax();
 }
