@@ -76,10 +76,15 @@ sealed class MissedRows
 {
     const int Capacity = 512;
 
+    /// <summary>Slot n only takes rows of up to this size divided by n + 1, except that slot 0 takes any. That bounds
+    /// the bytes without a shared counter: all other slots together hold less than six times this size.</summary>
+    const int SlotBytes = 512 << 10;
+
     readonly Miss?[] notes = new Miss?[Capacity];
     int next;
 
-    public void Note(RowId id, ReadOnlyMemory<byte> row) => notes[next++ & (Capacity - 1)] = new(id, row);
+    public void Note(RowId id, ReadOnlyMemory<byte> row) =>
+        notes[(uint)next++ % Math.Clamp(SlotBytes / row.Length, 1, Capacity)] = new(id, row);
 
     /// <param name="index">Tells which rows are still the newest.</param>
     public void MoveTo(ValueCache cache, KeyIndex index)
