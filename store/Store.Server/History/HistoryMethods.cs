@@ -19,22 +19,29 @@ static class HistoryMethods
     )
     {
         var agents = new AgentPool(TimeProvider.System);
+        var contexts = new HistoryContextFactory(node, identity, flow, agents, options);
+        var writer = new RestoreWriter(node, identity, access, flow.Bytes.Responses.Budget, options);
         return
         [
-            .. Rows(new HistoryStreams(node, access, identity, options, flow, agents)),
+            .. Rows(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
             .. Rows(new BackupService(node, identity, agents, flow, TimeProvider.System)),
         ];
     }
 
-    public static RpcMethod[] Rows(HistoryStreams history) =>
+    public static RpcMethod[] Rows(
+        HistoryStatusHandler status,
+        ChangesHandler changes,
+        RangeHistoryHandler ranges,
+        RestoreHandler restores
+    ) =>
         [
-            new Unary<BoundsRequest>("Bounds", history.BoundsAsync, AnyUser, Unmetered, "history/bounds")
+            new Unary<BoundsRequest>("Bounds", status.BoundsAsync, AnyUser, Unmetered, "history/bounds")
             {
                 Flow = FlowClass.Exempt,
             },
             new Unary<BackupsRequest>(
                 "Backups",
-                history.BackupsAsync,
+                status.BackupsAsync,
                 AnyUser,
                 Unmetered | OnLearners,
                 "history/backups"
@@ -42,39 +49,12 @@ static class HistoryMethods
             {
                 Flow = FlowClass.Exempt,
             },
-            new ServerStream<ChangesRequest>(
-                "Changes",
-                history.ChangesAsync,
-                Require<ChangesRequest>(request => RequiredAccess.Read(request.Key, request.RangeEnd)),
-                Unmetered,
-                "history/changes"
-            )
-            {
-                Validate = request => RequireKey(request.Key),
-            },
-            new ServerStream<DifferenceRequest>(
-                "Difference",
-                history.DifferenceAsync,
-                Require<DifferenceRequest>(request => RequiredAccess.Read(request.Key, request.RangeEnd)),
-                Unmetered,
-                "history/difference"
-            )
-            {
-                Validate = request => RequireKey(request.Key),
-            },
-            new ServerStream<ContentRequest>(
-                "Content",
-                history.ContentAsync,
-                Require<ContentRequest>(request => RequiredAccess.Read(request.Key, request.RangeEnd)),
-                Unmetered,
-                "history/content"
-            )
-            {
-                Validate = request => RequireKey(request.Key),
-            },
+            Read<ChangesRequest>("Changes", changes.ChangesAsync, r => (r.Key, r.RangeEnd), "history/changes"),
+            Read<ContentRequest>("Content", ranges.ContentAsync, r => (r.Key, r.RangeEnd), "history/content"),
+            Read<DifferenceRequest>("Difference", ranges.DifferenceAsync, r => (r.Key, r.RangeEnd), "history/difference"),
             new ServerStream<RestoreRequest>(
                 "Restore",
-                history.RestoreAsync,
+                (request, _, call) => restores.RestoreAsync(request, call),
                 Require<RestoreRequest>(AccessOf),
                 Unmetered,
                 "history/restore"
@@ -87,7 +67,7 @@ static class HistoryMethods
             // The handler checks the keys that the revision has changed, which may be known only to backups.
             new ServerStream<RevertRequest>(
                 "Revert",
-                history.RevertAsync,
+                (request, _, call) => restores.RevertAsync(request, call),
                 Require(RequiredAccess.ReadAnyKey),
                 Unmetered,
                 "history/revert"
@@ -104,10 +84,26 @@ static class HistoryMethods
         return
         [
             new ServerStream<CopyRequest>("Copy", backups.CopyAsync, backsUp, Traits),
-            new Unary<RoleRequest>("Role", backups.RoleAsync, AnyUser, Traits) { Flow = FlowClass.Exempt },
+            new Unary<RoleRequest>("Role", BackupService.RoleAsync, AnyUser, Traits) { Flow = FlowClass.Exempt },
             new Unary<ClusterRequest>("Cluster", backups.ClusterAsync, backsUp, Traits) { Flow = FlowClass.Exempt },
             new Duplex<AgentResponse>("ServeQueries", backups.ServeQueriesAsync, backsUp, Traits),
         ];
+    }
+
+    /// <summary>A stream that requires permission to read the key range of its request.</summary>
+    static ServerStream<TRequest> Read<TRequest>(
+        string name,
+        Func<TRequest, RpcCall, Task> handler,
+        Func<TRequest, (ByteString Key, ByteString End)> rangeOf,
+        string route
+    )
+        where TRequest : class, IMessage, new()
+    {
+        var access = Require<TRequest>(request => RequiredAccess.Read(rangeOf(request).Key, rangeOf(request).End));
+        return new(name, (request, _, call) => handler(request, call), access, Unmetered, route)
+        {
+            Validate = request => RequireKey(rangeOf(request).Key),
+        };
     }
 
     /// <summary>A dry run needs only the permission to read.</summary>

@@ -149,10 +149,10 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     }
 
     /// <summary>What was written to a range, newest first.</summary>
-    public IEnumerable<Change> Changes(ChangeQuery wanted, out bool more)
+    public IEnumerable<Change> Changes(ChangeQuery wanted, out int count, out bool more)
     {
         var found = RecentChangeFinder.Find(Reader, wanted);
-        more = found.More;
+        (count, more) = (found.Changes.Count, found.More);
         return Read(found.Changes, wanted.KeysOnly);
     }
 
@@ -221,7 +221,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     }
 
     /// <summary>What the newest revision has there; null for nothing.</summary>
-    public KeyValue? Now(ByteString key) => Content(key, ByteString.Empty, new(Reader.Current)).FirstOrDefault();
+    public KeyValue? Current(ByteString key) => Content(key, ByteString.Empty, new(Reader.Current)).FirstOrDefault();
 
     /// <summary>Of a restore to a revision that is not compacted.</summary>
     public RestorePlan Plan(Protocol.Replicated.Restore restore) => new(Reader, restore);

@@ -3,26 +3,27 @@ using Store.Protocol.Mvccpb;
 
 namespace Store.State;
 
-/// <summary>A key of two states; not both are null.</summary>
-public readonly record struct KeyVersions(KeyValue? Then, KeyValue? Now)
+/// <summary>A key in two states of the store. At most one of its versions is null.</summary>
+public readonly record struct KeyVersions(KeyValue? Old, KeyValue? New)
 {
-    public ByteString Key => (Then ?? Now)!.Key;
+    public ByteString Key => (Old ?? New)!.Key;
 
     /// <summary>The same value may have been written again.</summary>
-    public bool Differs => Then is null || Now is null || Then.Value != Now.Value;
+    public bool Differs => Old is null || New is null || Old.Value != New.Value;
 }
 
-/// <summary>Compares states of which one is not in this store's history: both are read once, in the order of their
-/// keys, and one key of each is held.</summary>
+/// <summary>
+/// Joins two states that are sorted by key, in constant memory. One of them usually comes from a backup.
+/// </summary>
 public static class KeyMergeJoin
 {
     public static async IAsyncEnumerable<KeyVersions> Join(
-        IAsyncEnumerable<KeyValue> then,
-        IAsyncEnumerable<KeyValue> now
+        IAsyncEnumerable<KeyValue> older,
+        IAsyncEnumerable<KeyValue> newer
     )
     {
-        await using var old = then.GetAsyncEnumerator();
-        await using var current = now.GetAsyncEnumerator();
+        await using var old = older.GetAsyncEnumerator();
+        await using var current = newer.GetAsyncEnumerator();
         var (before, after) = (await NextAsync(old), await NextAsync(current));
         while (before is not null || after is not null)
         {

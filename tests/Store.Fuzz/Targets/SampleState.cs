@@ -81,7 +81,7 @@ static class SampleState
         var history = new HistoryReader(pinned, nowMs: 1_800_000_000_000);
         _ = history.Find(new() { AgeMs = 1 }, out _);
         var wanted = new ChangeQuery(Everything.Memory, Everything.Memory, default, RowId.None, 100, false, false);
-        foreach (var change in history.Changes(wanted, out _))
+        foreach (var change in history.Changes(wanted, out _, out _))
             _ = PointInTimeSyntax.Format(change.TimeMs);
         _ = history.Difference(Everything, Everything, new(history.Oldest.Revision), view.Revision, false).Count();
         _ = EtcdBackend.Of(pinned).Sum(bucket => bucket.Pairs.Count());

@@ -1,271 +1,118 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
+using Google.Protobuf;
 using Grpc.Core;
-using Store.Protocol;
 using Store.Protocol.Backup;
-using Store.State;
 
 namespace Store.Server;
 
 /// <summary>
-/// The idle `Backup.ServeQueries` streams that backup agents keep open at this member. Each stream serves one query
-/// about backups or compacted revisions.
+/// The `Backup.ServeQueries` streams that backup agents keep open at this member. Each stream serves one query about
+/// backups or compacted revisions, and the agent then opens another.
 /// </summary>
-public sealed class AgentPool(TimeProvider time)
+sealed class AgentPool(TimeProvider time)
 {
-    /// <summary>An agent has few calls open, each for one question, and calls again at once when it has
-    /// answered.</summary>
-    static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(30),
+        ReconnectTimeout = TimeSpan.FromSeconds(3),
+        PollInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Of an answer: so long takes the largest store, not an agent that is well.</summary>
-    static readonly TimeSpan AnswerMax = TimeSpan.FromMinutes(10);
+    readonly ConcurrentDictionary<AgentStream, bool> idle = new();
 
-    static readonly TimeSpan ReturnMax = TimeSpan.FromSeconds(3);
-    static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(20);
+    /// <summary>Only one call per client may take streams, so that a busy client leaves some to the others.</summary>
+    readonly ConcurrentDictionary<Client, AgentSession> turns = new();
+    int busy;
+    long lastReleasedAt = long.MinValue;
 
-    const string NoAgent = "no backup agent is connected to this member";
-    const string Gone = "the backup agent was gone, or too slow, before its answer was whole: ask again";
+    public bool IsEmpty => idle.IsEmpty && Volatile.Read(ref busy) == 0;
 
-    readonly ConcurrentDictionary<Line, bool> waiting = new();
-
-    /// <summary>Of each client the request whose questions are answered: whoever asks all the time leaves a call of the
-    /// agent's to others.</summary>
-    readonly ConcurrentDictionary<Client, Asker> askers = new();
-    int answering;
-    long lastAnswer = long.MinValue;
-
-    /// <summary>Until the agent has answered one question, or is gone.</summary>
-    /// <param name="mayAnswer">Asked before the question: the call may be open for days, and its user may have lost the
-    /// role meanwhile.</param>
-    public async Task HoldAsync(
-        IAsyncStreamReader<AgentResponse> answer,
-        IServerStreamWriter<AgentQuery> question,
-        Func<bool> mayAnswer,
-        CancellationToken ended
+    /// <summary>Returns when the stream has served a query, or the agent has disconnected.</summary>
+    public async Task ServeAsync(
+        IAsyncStreamReader<AgentResponse> responses,
+        IServerStreamWriter<IMessage> queries,
+        RpcCall call
     )
     {
-        var line = new Line(answer, question, mayAnswer, ended);
-        waiting[line] = true;
-        await Task.WhenAny(line.Done, line.First);
-        // Nobody has asked it anything: it has left, or speaks out of turn.
-        if (!waiting.TryRemove(line, out _))
-            await line.Done;
+        var stream = new AgentStream(responses, queries, call, Release);
+        idle[stream] = true;
+        var done = stream.Released.WaitAsync(call.Aborted);
+        await Task.WhenAny(done, stream.FirstResponse);
+        // A stream that is still idle has ended, or has responded without a query.
+        if (!idle.TryRemove(stream, out _))
+            await done;
     }
 
-    /// <param name="mayReadData">Whether the caller has <see cref="RequiredAccess.ReadCompacted"/>.</param>
-    internal Asker For(Client client, bool mayReadData) => new(this, client, mayReadData);
-
-    async IAsyncEnumerable<AgentResponse> AskAsync(
-        Asker asker,
-        AgentQuery question,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
-    {
-        // All data from backups passes here. Without an agent, the role would not help.
-        if (question.QueryCase != AgentQuery.QueryOneofCase.Backups && !asker.MayReadData)
-            throw waiting.IsEmpty && Volatile.Read(ref answering) == 0 ? Unanswered(NoAgent) : RoleRequired;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(AnswerMax);
-        using var line = await BeginAsync(asker, question, limit.Token, cancellationToken);
-        Interlocked.Increment(ref answering);
-        try
-        {
-            for (
-                var isThere = true;
-                isThere;
-                isThere = await TryAsync(() => line.NextAsync(limit.Token), cancellationToken)
-            )
-                yield return line.Current is { ResultCase: AgentResponse.ResultOneofCase.Error } piece
-                    ? throw Unanswered(piece.Error)
-                    : line.Current;
-        }
-        finally
-        {
-            Volatile.Write(ref lastAnswer, time.GetTimestamp());
-            Interlocked.Decrement(ref answering);
-        }
-    }
-
-    /// <summary>A line whose agent has begun to answer. One that was lost while it waited shows only now: then another
-    /// is asked, once.</summary>
-    async Task<Line> BeginAsync(
-        Asker asker,
-        AgentQuery question,
-        CancellationToken limit,
-        CancellationToken cancellationToken
-    )
-    {
-        for (var isLast = false; ; isLast = true)
-        {
-            var line = await TakeAsync(asker, cancellationToken);
-            Interlocked.Increment(ref answering);
-            try
-            {
-                await TryAsync(() => line.Questions.WriteAsync(question, limit), cancellationToken);
-                if (await TryAsync(() => line.NextAsync(limit), cancellationToken))
-                    return line;
-                throw Unanswered(Gone);
-            }
-            catch (RpcException) when (!isLast && !limit.IsCancellationRequested)
-            {
-                line.Dispose();
-            }
-            catch
-            {
-                line.Dispose();
-                throw;
-            }
-            finally
-            {
-                Volatile.Write(ref lastAnswer, time.GetTimestamp());
-                Interlocked.Decrement(ref answering);
-            }
-        }
-    }
-
-    static async Task<T> TryAsync<T>(Func<Task<T>> speak, CancellationToken asked)
-    {
-        try
-        {
-            return await speak();
-        }
-        catch (Exception e)
-            when (e is IOException or InvalidOperationException or OperationCanceledException
-                && !asked.IsCancellationRequested
-            )
-        {
-            throw Unanswered(Gone);
-        }
-    }
-
-    static Task<bool> TryAsync(Func<Task> speak, CancellationToken asked) =>
-        TryAsync(
-            async () =>
-            {
-                await speak();
-                return true;
-            },
-            asked
-        );
-
-    async Task<Line> TakeAsync(Asker asker, CancellationToken cancellationToken)
+    /// <summary>Waits for an idle stream, which the caller must dispose.</summary>
+    public async Task<AgentStream> TakeAsync(AgentSession session, CancellationToken cancellationToken)
     {
         for (var started = time.GetTimestamp(); ; )
         {
-            var mayAsk = askers.GetOrAdd(asker.Client, asker) == asker;
-            foreach (var (line, _) in waiting)
-            {
-                if (!mayAsk || !waiting.TryRemove(line, out _) || line.Ended.IsCancellationRequested)
-                    continue;
-                if (line.MayAnswer)
-                    return line;
-                // Whoever still may calls again, with a new login.
-                line.Dispose();
-                Volatile.Write(ref lastAnswer, time.GetTimestamp());
-            }
-            var isBusy = !mayAsk || Volatile.Read(ref answering) > 0;
-            var last = Volatile.Read(ref lastAnswer);
-            if (!isBusy && (last == long.MinValue || time.GetElapsedTime(last) > ReturnMax))
-                throw Unanswered(NoAgent);
-            if (time.GetElapsedTime(started) > WaitMax)
-                throw Unanswered("the backup agent is still answering others: ask again later");
-            await Task.Delay(LookInterval, time, cancellationToken);
+            var hasTurn = turns.GetOrAdd(session.Client, session) == session;
+            if (hasTurn && TryTake() is { } stream)
+                return stream;
+            var releasedAt = Volatile.Read(ref lastReleasedAt);
+            var mayReconnect = releasedAt != long.MinValue && time.GetElapsedTime(releasedAt) <= ReconnectTimeout;
+            if (hasTurn && !mayReconnect && IsEmpty)
+                throw AgentErrors.NoAgent;
+            if (time.GetElapsedTime(started) > QueueTimeout)
+                throw AgentErrors.Busy;
+            await Task.Delay(PollInterval, time, cancellationToken);
         }
     }
 
-    /// <summary>Nothing of such an answer is used: somebody may have taken the agent over.</summary>
-    public static RpcException SomethingElse =>
-        Unanswered("the backup agent has answered something else than it was asked, and may be in wrong hands");
+    public void EndTurn(AgentSession session) => turns.TryRemove(new(session.Client, session));
 
-    static RpcException RoleRequired =>
-        new(
-            new(
-                StatusCode.PermissionDenied,
-                $"etcdserver: permission denied: this revision is compacted, and reading it from backups"
-                    + $" requires the role {AuthView.History}"
-            ),
-            new Metadata { { AuthSetup.RequiredRoleTrailer, AuthView.History } }
-        );
-
-    public static RpcException Unanswered(string why) => new(new(StatusCode.OutOfRange, why));
-
-    /// <summary>One request of a client. It may ask several things at once, and the client's next one waits until all
-    /// are answered.</summary>
-    internal sealed class Asker(AgentPool agents, Client client, bool mayReadData)
+    AgentStream? TryTake()
     {
-        int questions;
-
-        public Client Client => client;
-
-        public bool MayReadData => mayReadData;
-
-        /// <summary>The pieces of the answer, as they come.</summary>
-        /// <exception cref="RpcException">There is no agent, or it has no answer: the message says why.</exception>
-        public async IAsyncEnumerable<AgentResponse> AskAsync(
-            AgentQuery question,
-            [EnumeratorCancellation] CancellationToken cancellationToken
-        )
+        foreach (var (stream, _) in idle)
         {
-            questions++;
-            try
-            {
-                await foreach (var piece in agents.AskAsync(this, question, cancellationToken))
-                    yield return piece;
-            }
-            finally
-            {
-                if (--questions == 0)
-                    agents.askers.TryRemove(new(client, this));
-            }
+            if (!idle.TryRemove(stream, out _))
+                continue;
+            Interlocked.Increment(ref busy);
+            if (stream.IsUsable)
+                return stream;
+            stream.Dispose();
         }
+        return null;
     }
 
-    /// <summary>Disposed of when it was asked, and so given back to the agent.</summary>
-    sealed class Line : IDisposable
+    void Release()
     {
-        readonly TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        readonly CancellationTokenRegistration gone;
-        readonly IAsyncStreamReader<AgentResponse> answer;
-        readonly Func<bool> mayAnswer;
-        bool isBegun;
+        Volatile.Write(ref lastReleasedAt, time.GetTimestamp());
+        Interlocked.Decrement(ref busy);
+    }
+}
 
-        public Line(
-            IAsyncStreamReader<AgentResponse> answer,
-            IServerStreamWriter<AgentQuery> questions,
-            Func<bool> mayAnswer,
-            CancellationToken ended
-        )
-        {
-            (this.answer, Questions, this.mayAnswer, Ended) = (answer, questions, mayAnswer, ended);
-            First = answer.MoveNext(ended);
-            gone = ended.Register(() => done.TrySetResult());
-        }
+/// <summary>One call of `Backup.ServeQueries`. Disposing it ends the call.</summary>
+sealed class AgentStream(
+    IAsyncStreamReader<AgentResponse> responses,
+    IServerStreamWriter<IMessage> queries,
+    RpcCall call,
+    Action onReleased
+) : IDisposable
+{
+    readonly TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public IServerStreamWriter<AgentQuery> Questions { get; }
+    public Task Released => released.Task;
 
-        public CancellationToken Ended { get; }
+    /// <summary>Awaited from the start, to notice when an idle agent disconnects.</summary>
+    public Task<bool> FirstResponse { get; } = responses.MoveNext(call.Aborted);
 
-        public bool MayAnswer => mayAnswer();
+    /// <summary>The call can be open for days, and its user may have lost the backup role meanwhile.</summary>
+    public bool IsUsable => !call.Aborted.IsCancellationRequested && call.Stream!.IsAuthorized;
 
-        public Task Done => done.Task;
+    public AgentResponse Current => responses.Current;
 
-        /// <summary>The first piece, or that there is none.</summary>
-        public Task<bool> First { get; }
+    public async Task<bool> StartAsync(AgentQuery query, CancellationToken cancellationToken)
+    {
+        await queries.WriteAsync(query, cancellationToken);
+        return await FirstResponse.WaitAsync(cancellationToken);
+    }
 
-        public AgentResponse Current => answer.Current;
+    public async Task<bool> MoveNextAsync(CancellationToken cancellationToken) =>
+        await responses.MoveNext(cancellationToken);
 
-        public Task<bool> NextAsync(CancellationToken cancellationToken)
-        {
-            if (isBegun)
-                return answer.MoveNext(cancellationToken);
-            isBegun = true;
-            return First.WaitAsync(cancellationToken);
-        }
-
-        public void Dispose()
-        {
-            gone.Dispose();
-            done.TrySetResult();
-        }
+    public void Dispose()
+    {
+        if (released.TrySetResult())
+            onReleased();
     }
 }

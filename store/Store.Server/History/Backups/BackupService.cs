@@ -7,66 +7,55 @@ using Store.Tls;
 
 namespace Store.Server;
 
-/// <summary>
-/// The snapshot stream for the backup agent: linearizable, with what the agent has to know of the moment, and without
-/// the rows that it has already. Like <see cref="SnapshotService"/> it holds little in memory, and no writer waits for
-/// it.
-/// </summary>
+/// <summary>The service that the backup agent calls (storecluster.backup.Backup).</summary>
 sealed class BackupService(
-    INode loop,
+    INode node,
     MemberIdentity identity,
     AgentPool agents,
     FlowController flow,
     TimeProvider time
 )
 {
-    public async Task CopyAsync(CopyRequest request, IServerStreamWriter<CopyResponse> responseStream, RpcCall call)
+    /// <summary>Streams a linearizable snapshot, without the rows that the agent already has.</summary>
+    public async Task CopyAsync(CopyRequest request, IServerStreamWriter<IMessage> responses, RpcCall call)
     {
-        if (await loop.ReadIndexAsync(call.Aborted) is not StoreError.None and var notReady)
+        if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
             throw StatusMapping.ToException(notReady);
-        using var turn = await call.AcquireAsync(flow.Work.Snapshots);
-        using var view = flow.PinnedViews.Pin(loop, call.Http);
+        using var permit = await call.AcquireAsync(flow.Work.Snapshots);
+        using var view = flow.PinnedViews.Pin(node, call.Http);
         call.Stream!.ThrowIfRevoked();
-        var now = TimedRevision.After(view.Times.Last(view.View.Revision), view.View.Revision, loop.Clock);
+        var now = TimedRevision.After(view.Times.Last(view.View.Revision), view.View.Revision, node.Clock);
         var after = new Revision(request.AfterRevision);
-        var refused = Refusal(view.View, after);
-        if (refused != StoreError.None && !request.Whole)
-            throw StatusMapping.ToException(refused);
+        var error = CheckBase(view.View, after);
+        if (error != StoreError.None && !request.Whole)
+            throw StatusMapping.ToException(error);
         var buckets = EtcdBackend.Of(view, request.Whole ? Revision.None : after);
         using var layout = await MeasureAsync(buckets, request.BytesPerSecond, call.Aborted);
-        var hash = request.WithHash ? await Task.Run(view.HashKv, call.Aborted) : default(uint?);
         var head = Head(view, layout, now);
-        if (hash is { } known)
-            head.KvHash = known;
-        if (refused == StoreError.None)
+        if (request.WithHash)
+            head.KvHash = await Task.Run(view.HashKv, call.Aborted);
+        if (error == StoreError.None)
             head.AfterMark = view.MarkOf(after);
-        await responseStream.WriteAsync(new() { Head = head }, call.Aborted);
+        await responses.WriteAsync(new CopyResponse { Head = head }, call.Aborted);
         await SnapshotService.SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, _) =>
-            flow.SnapshotSendTimeout.SendAsync(responseStream.WriteAsync(Response(blob), call.Aborted))
+            flow.SnapshotSendTimeout.SendAsync(responses.WriteAsync(Response(blob), call.Aborted))
         );
     }
 
-    public ValueTask<RpcResult> RoleAsync(RoleRequest request, RpcCall call) =>
+    public static ValueTask<RpcResult> RoleAsync(RoleRequest request, RpcCall call) =>
         new(RpcResult.Of(new RoleResponse { Name = AuthView.Backup }));
+
+    public Task ServeQueriesAsync(RequestStream<AgentResponse> responses, IServerStreamWriter<IMessage> queries, RpcCall call) =>
+        agents.ServeAsync(responses, queries, call);
 
     public ValueTask<RpcResult> ClusterAsync(ClusterRequest request, RpcCall call) =>
         new(
             RpcResult.Of(
-                new ClusterResponse { ClusterId = identity.ClusterId, Incarnation = loop.View.Cluster.Incarnation }
+                new ClusterResponse { ClusterId = identity.ClusterId, Incarnation = node.View.Cluster.Incarnation }
             )
         );
 
-    public async Task ServeQueriesAsync(
-        IAsyncStreamReader<AgentResponse> requestStream,
-        IServerStreamWriter<AgentQuery> responseStream,
-        RpcCall call
-    )
-    {
-        await agents.HoldAsync(requestStream, responseStream, () => call.Stream!.IsAuthorized, call.Aborted);
-    }
-
-    /// <summary>Goes through everything: not on the connection's turn, and, where it is to take its time, on a thread
-    /// that may sleep.</summary>
+    /// <summary>Scans all rows. A throttled scan sleeps, so it gets its own thread.</summary>
     Task<BoltLayout> MeasureAsync(IReadOnlyList<BackendBucket> buckets, long bytesPerSecond, CancellationToken ended) =>
         bytesPerSecond <= 0
             ? Task.Run(() => BoltImage.Measure(buckets, ended, flow.SnapshotBufferBytes), ended)
@@ -91,7 +80,7 @@ sealed class BackupService(
         }
     }
 
-    static StoreError Refusal(StateView view, Revision after) =>
+    static StoreError CheckBase(StateView view, Revision after) =>
         after > view.Revision ? StoreError.FutureRevision
         : after.Value > 0 && after < view.Compacted ? StoreError.Compacted
         : StoreError.None;

@@ -5,73 +5,53 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>A restore of values that no member's history has any more.</summary>
-/// <param name="pairs">What was there, and what is there now.</param>
-/// <param name="to">The moment that is gone back to.</param>
-sealed class BackupRestorePlan(
-    Restore restore,
-    IAsyncEnumerable<KeyVersions> pairs,
-    ResolvedRevision to,
-    bool isDryRun,
-    bool isRaw
-)
+/// <summary>Plans a restore whose old values are only in backups. <see cref="Totals"/> and <see cref="Kept"/> are
+/// complete once its changes have been enumerated.</summary>
+sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
 {
-    public Restore Restore => restore;
+    public long PlannedRevision => restore.PlannedRevision;
 
-    public ResolvedRevision To => to;
-
-    public bool IsDryRun => isDryRun;
-
-    /// <summary>Keys of a Kubernetes are written, too.</summary>
-    public bool IsRaw => isRaw;
-
-    /// <summary>When the plan was enumerated.</summary>
     public RestoreTotals Totals { get; } = new();
 
-    /// <summary>The newest writes of keys that stay as they are.</summary>
+    /// <summary>The latest writes of the keys that stay unchanged.</summary>
     public BoundedKeyList<Change> Kept { get; } = new();
 
-    /// <summary>What is to be written, key by key.</summary>
-    /// <param name="at">The revision of now.</param>
-    public IAsyncEnumerable<Change> PlanAsync(HistoryReader history, Revision at) =>
-        pairs
-            .Select(pair =>
-            {
-                var keptBefore = Totals.Kept;
-                if (Classify(pair) is { } kind)
-                    return history.Describe(
-                        kind,
-                        pair.Key,
-                        pair.Now,
-                        kind == ChangeKind.Deleted ? null : pair.Then,
-                        at
-                    );
-                if (Totals.Kept > keptBefore)
-                    Kept.Add(history.LastWrite(ChangeKind.Created, pair.Key), pair.Key.Length);
-                return null;
-            })
-            .OfType<Change>();
-
-    ChangeKind? Classify(KeyVersions pair)
+    /// <summary>Returns the keys of the reverted revision that have not changed since, and keeps the others.</summary>
+    public IEnumerable<KeyVersions> Revertible(IEnumerable<Change> changes)
     {
-        var (then, now) = pair;
-        if (then?.ModRevision == now?.ModRevision)
-            return null;
-        var kind = RestoreRules.Classify(
-            restore,
-            Totals,
-            pair.Key.Span,
-            then is not null,
-            now is not null,
-            isLeased: then is { Lease: not 0 } || now is { Lease: not 0 }
-        );
-        if (kind is null || (kind == ChangeKind.Changed && !pair.Differs))
-            return null;
-        RestoreRules.Count(Totals, kind.Value);
-        return kind;
+        foreach (var change in changes)
+        {
+            var current = reader.Current(change.Key);
+            var last = reader.LastWrite(current is null ? ChangeKind.Deleted : ChangeKind.Changed, change.Key);
+            // A deleted key may have been created and deleted again since.
+            if (current?.ModRevision != change.After?.ModRevision || last.Position?.Revision > restore.UndoneRevision)
+            {
+                Totals.Kept++;
+                Kept.Add(last, change.Key.Length);
+            }
+            else
+                yield return new(change.Before, current);
+        }
     }
 
-    /// <summary>Each writes its keys if none of them has changed since, or nothing.</summary>
+    /// <param name="keys">Each key's version in the backup, and its current one.</param>
+    public async IAsyncEnumerable<Change> ChangesAsync(IAsyncEnumerable<KeyVersions> keys, Revision current)
+    {
+        await foreach (var key in keys.Where(key => key.Old?.ModRevision != key.New?.ModRevision))
+        {
+            var keptBefore = Totals.Kept;
+            var isLeased = key.Old is { Lease: not 0 } || key.New is { Lease: not 0 };
+            var kind = RestoreRules.Classify(restore, Totals, key.Key.Span, key.Old != null, key.New != null, isLeased);
+            if (Totals.Kept > keptBefore)
+                Kept.Add(reader.LastWrite(ChangeKind.Created, key.Key), key.Key.Length);
+            if (kind is null || !key.Differs)
+                continue;
+            RestoreRules.Count(Totals, kind.Value);
+            yield return reader.Describe(kind.Value, key.Key, key.New, key.Old, current);
+        }
+    }
+
+    /// <summary>Each transaction writes its keys only if none of them has changed since the plan.</summary>
     public static IEnumerable<TxnRequest> Transactions(IEnumerable<Change> changes, long bytesMax)
     {
         var (txn, bytes) = (new TxnRequest(), 0L);
@@ -89,7 +69,7 @@ sealed class BackupRestorePlan(
                     RequestPut = new() { Key = change.Key, Value = after.Value },
                 }
                 : new RequestOp { RequestDeleteRange = new() { Key = change.Key } };
-            // With what frames the two.
+            // Includes their tags and lengths.
             var size = compare.CalculateSize() + operation.CalculateSize() + 16;
             if (bytes > 0 && (bytes + size > bytesMax || txn.Success.Count == ProposalCheck.OperationsLeast))
             {

@@ -1,100 +1,108 @@
-using System.Globalization;
+using Google.Protobuf;
 using Grpc.Core;
+using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.State;
 
 namespace Store.Server;
 
-/// <summary>One moment of the store, for one answer.</summary>
-/// <param name="NowMs">Milliseconds since 1970.</param>
-sealed record HistoryContext(
-    HistoryReader History,
-    Protocol.Etcdserverpb.ResponseHeader Header,
-    StateView View,
-    ResponseReservation Memory,
-    AgentPool.Asker Agent,
-    long NowMs,
-    CancellationToken Ended
+/// <summary>Opens the <see cref="HistoryContext"/> of a streaming call.</summary>
+sealed class HistoryContextFactory(
+    INode node,
+    MemberIdentity identity,
+    FlowController flow,
+    AgentPool agents,
+    ApiOptions options
 )
 {
-    static readonly long FirstMs = DateTimeOffset.MinValue.ToUnixTimeMilliseconds(),
-        LastMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+    int PageBytes => (int)Math.Min(options.Memory.Answers, HistoryReader.PageBytesMax);
 
-    /// <summary>False for a moment that only backups can tell of.</summary>
-    /// <exception cref="RpcException">It is in the future, ambiguous or out of range.</exception>
-    public bool TryFind(PointInTime? moment, out ResolvedRevision found)
+    /// <summary>The memory for reading a range page by page.</summary>
+    public long PageBytesOf(ByteString rangeEnd) => rangeEnd.IsEmpty ? 0 : PageBytes;
+
+    /// <summary>The view is linearizable: it contains every write that was acknowledged before the call.</summary>
+    /// <param name="extraBytes">The memory that the call needs in addition to the values in flight.</param>
+    public async Task<HistoryContext> OpenAsync(RpcCall call, bool isYaml, long extraBytes = 0)
     {
-        if (!IsInCalendar(moment))
-            throw Refused("the moment is not between the years 1 and 9999: times and ages are in milliseconds");
-        return History.Find(moment, out found) switch
-        {
-            ResolveError.None => true,
-            ResolveError.TooOld => false,
-            ResolveError.Ambiguous => throw Refused(
-                AmbiguousTime.Explain(Name(moment), History.Candidates(moment!))
-                    + ". Compare them with store history or store diff, and give a revision instead of the time"
-            ),
-            _ => throw Refused(
-                $"{Name(moment)} is still to come: the newest revision is {History.Newest.Revision}"
-                    + (
-                        moment?.PointCase == PointInTime.PointOneofCase.TimeMs
-                            ? $", and the member's clock shows {At(NowMs)}"
-                            : ""
-                    )
-            ),
-        };
-    }
-
-    /// <exception cref="RpcException">It says how far one can go.</exception>
-    public ResolvedRevision Find(PointInTime? moment) => TryFind(moment, out var found) ? found : throw TooOld(moment);
-
-    /// <param name="butBackups">Why they do not help.</param>
-    public RpcException TooOld(PointInTime? moment, string butBackups = "") =>
-        Refused(
-            $"{Name(moment)} is too old: the history of this store begins with"
-                + $" {Told(History.Oldest)}{(butBackups.Length > 0 ? "; " : "")}{butBackups}"
+        if (await node.ReadIndexAsync(call) is not StoreError.None and var error)
+            throw StatusMapping.ToException(error);
+        var yamlBytes = isYaml ? YamlValue.MemoryBytes(options.RequestBytesMax) : 0;
+        var memory = await call.AcquireAsync(
+            flow.Bytes.Responses,
+            4L * options.RequestBytesMax + yamlBytes + extraBytes
         );
+        PinnedView? view = null;
+        try
+        {
+            view = flow.PinnedViews.Pin(node, call.Http);
+            // Checked after the view is pinned, so that the caller reads nothing written since a revocation.
+            call.Stream!.ThrowIfRevoked();
+            var denial = Authorization.Check(view.View.Auth, call.Credentials, RequiredAccess.ReadCompacted, _ => null);
+            var clock = node.Clock;
+            return new(call, view, flow.Bytes.Responses, memory)
+            {
+                Reader = new(view, clock.WallMs, PageBytes) { Clock = clock },
+                Header = identity.Header(view.View.Revision, node.Status),
+                Agent = new(agents, call.Client, mayReadData: denial == StoreError.None, call.Aborted),
+                Responses = new(call, flow.SendTimeout, isYaml),
+            };
+        }
+        catch
+        {
+            view?.Dispose();
+            memory.Dispose();
+            throw;
+        }
+    }
+}
 
-    /// <summary>Before the first write there was nothing to go back to: whoever asks for that by a time has mistaken
-    /// it.</summary>
-    /// <exception cref="RpcException">Nothing had been written yet.</exception>
-    public void RequireWritten(PointInTime? moment, ResolvedRevision found)
+/// <summary>
+/// The pinned view and the memory reservation of one streaming call. Responses are read from the view while they are
+/// sent, so their total size does not affect memory use.
+/// </summary>
+sealed class HistoryContext(RpcCall call, PinnedView view, FairLimiter memory, FairLimiter.Permit reservation)
+    : IDisposable
+{
+    public RpcCall Call => call;
+
+    public Revision Revision => view.View.Revision;
+
+    public required HistoryReader Reader { get; init; }
+
+    public required ResponseHeader Header { get; init; }
+
+    public required AgentSession Agent { get; init; }
+
+    public required HistoryResponseWriter Responses { get; init; }
+
+    public RevisionResolver Resolver => new(Reader);
+
+    /// <summary>Releases the current reservation first: calls that held one while waiting could deadlock.</summary>
+    public async Task ReserveAsync(long bytes)
     {
-        if (found.Revision == Revision.Initial.Value && moment?.PointCase != PointInTime.PointOneofCase.Revision)
-            throw Refused(
-                $"{Name(moment)} is before the first write: "
-                    + $"the history of this store begins with {Told(History.Oldest)}; "
-                    + "what was deleted since is told by store history --deleted"
-            );
+        reservation.Dispose();
+        reservation = default;
+        reservation = await call.AcquireAsync(memory, bytes);
     }
 
-    /// <summary>An age as the time that it stands for here.</summary>
-    public PointInTime Settled(PointInTime moment) =>
-        moment.PointCase == PointInTime.PointOneofCase.AgeMs ? new() { TimeMs = NowMs - moment.AgeMs } : moment;
-
-    bool IsInCalendar(PointInTime? moment) =>
-        moment?.PointCase switch
+    /// <summary>Reads a range from the member's history, or from backups if the revision is compacted.</summary>
+    public async Task<RangeSnapshot> ReadRangeAsync(PointInTime? at, ByteString key, ByteString rangeEnd)
+    {
+        if (Resolver.TryResolve(at, out var resolved))
+            return new(resolved, Reader.Content(key, rangeEnd, new(resolved.Revision)).ToAsyncEnumerable());
+        try
         {
-            PointInTime.PointOneofCase.TimeMs => moment.TimeMs >= FirstMs && moment.TimeMs <= LastMs,
-            PointInTime.PointOneofCase.AgeMs => moment.AgeMs >= NowMs - LastMs && moment.AgeMs <= NowMs - FirstMs,
-            _ => true,
-        };
-
-    static RpcException Refused(string why) => new(new(StatusCode.OutOfRange, why));
-
-    static string Name(PointInTime? moment) =>
-        moment?.PointCase switch
+            return await RangeSnapshot.FromBackupsAsync(Agent, Resolver.ToAbsolute(at!), key, rangeEnd);
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.PermissionDenied)
         {
-            PointInTime.PointOneofCase.Revision => $"revision {moment.Revision}",
-            PointInTime.PointOneofCase.TimeMs => At(moment.TimeMs),
-            _ => $"what was {TimeSpan.FromMilliseconds(moment?.AgeMs ?? 0)} ago",
-        };
+            throw Resolver.TooOld(at, e.Status.Detail);
+        }
+    }
 
-    static string Told(ResolvedRevision moment) => $"revision {moment.Revision}, of {At(moment.TimeMs)}";
-
-    /// <summary>What is no time is told as the number that came.</summary>
-    static string At(long timeMs) =>
-        timeMs is >= 0 and < 253_402_300_800_000
-            ? DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("u", CultureInfo.InvariantCulture)
-            : timeMs.ToString(CultureInfo.InvariantCulture);
+    public void Dispose()
+    {
+        view.Dispose();
+        reservation.Dispose();
+    }
 }

@@ -6,71 +6,40 @@ using Store.State;
 
 namespace Store.Server;
 
-/// <summary>What a range held at a moment, in the order of keys; read while it is enumerated, once.</summary>
-sealed class RangeSnapshot : IAsyncDisposable
+/// <summary>The keys of a range at one revision, in key order. They can be enumerated once.</summary>
+/// <param name="Source">The agent's responses, if the keys come from backups.</param>
+sealed record RangeSnapshot(ResolvedRevision At, IAsyncEnumerable<KeyValue> Keys, IAsyncDisposable? Source = null)
+    : IAsyncDisposable
 {
-    readonly IAsyncEnumerator<AgentResponse>? answer;
-
-    /// <summary>Out of this member's own history.</summary>
-    public RangeSnapshot(ResolvedRevision at, IAsyncEnumerable<KeyValue> keys) => (At, Keys) = (at, keys);
-
-    RangeSnapshot(ContentResponse first, IAsyncEnumerator<AgentResponse> answer, RangeOrder asked)
-    {
-        this.answer = answer;
-        (At, Keys) = (first.At, ReadAsync(first, answer, asked));
-    }
-
-    public ResolvedRevision At { get; }
-
-    public IAsyncEnumerable<KeyValue> Keys { get; }
-
-    /// <summary>Out of backups.</summary>
-    public static async Task<RangeSnapshot> AskAsync(
-        AgentPool.Asker agent,
-        PointInTime moment,
+    public static async Task<RangeSnapshot> FromBackupsAsync(
+        AgentSession agent,
+        PointInTime at,
         ByteString key,
-        ByteString rangeEnd,
-        CancellationToken cancellationToken
+        ByteString rangeEnd
     )
     {
-        var question = new ContentRequest
+        var query = new ContentRequest
         {
             Key = key,
             RangeEnd = rangeEnd,
-            At = moment,
+            At = at,
         };
-        var answer = agent
-            .AskAsync(new() { Content = question }, cancellationToken)
-            .GetAsyncEnumerator(cancellationToken);
-        try
-        {
-            if (await answer.MoveNextAsync() && answer.Current.Content is { At: not null } first)
-                return new(first, answer, new(key.Memory, rangeEnd.Memory));
-            throw AgentPool.Unanswered("the backup agent did not say what it has read");
-        }
-        catch
-        {
-            await answer.DisposeAsync();
-            throw;
-        }
+        var responses = agent.QueryAsync(new() { Content = query }).GetAsyncEnumerator();
+        if (await responses.MoveNextAsync() && responses.Current.Content?.At is { } resolved)
+            return new(resolved, ValidateAsync(responses, new(key.Memory, rangeEnd.Memory)), responses);
+        await responses.DisposeAsync();
+        throw AgentErrors.Failed("the backup agent did not say what it has read");
     }
 
-    public ValueTask DisposeAsync() => answer?.DisposeAsync() ?? default;
+    public ValueTask DisposeAsync() => Source?.DisposeAsync() ?? default;
 
-    /// <summary>What is read here may be written, with the rights of who has asked. The agent has none of
-    /// them.</summary>
-    static async IAsyncEnumerable<KeyValue> ReadAsync(
-        ContentResponse first,
-        IAsyncEnumerator<AgentResponse> answer,
-        RangeOrder asked
-    )
+    /// <summary>A restore writes these keys with the caller's permissions, which the agent does not have.</summary>
+    static async IAsyncEnumerable<KeyValue> ValidateAsync(IAsyncEnumerator<AgentResponse> responses, RangeOrder range)
     {
-        for (var piece = first; ; piece = answer.Current.Content)
+        do
         {
-            foreach (var keyValue in piece?.Kvs ?? throw AgentPool.SomethingElse)
-                yield return asked.Accepts(keyValue.Key.Memory) ? keyValue : throw AgentPool.SomethingElse;
-            if (!await answer.MoveNextAsync())
-                yield break;
-        }
+            foreach (var keyValue in responses.Current.Content?.Kvs ?? throw AgentErrors.InvalidResponse)
+                yield return range.Accepts(keyValue.Key.Memory) ? keyValue : throw AgentErrors.InvalidResponse;
+        } while (await responses.MoveNextAsync());
     }
 }
