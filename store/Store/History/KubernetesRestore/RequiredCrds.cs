@@ -26,8 +26,8 @@ sealed record RequiredCrds(bool AreRestored, IReadOnlyList<string> Missing)
                 continue;
             var crd = restored[name].FirstOrDefault()?.Resource;
             areRestored |= crd is not null;
-            crd ??= (await StoredObject.ReadAsync(connection, Prefix + name, at: null)).Resource;
-            if (crd is null && (await StoredObject.ReadAsync(connection, Prefix + name, at)).Resource is { } deleted)
+            crd ??= (await ObjectLookup.ReadAsync(connection, Prefix + name, at: null)).Resource;
+            if (crd is null && (await ObjectLookup.ReadAsync(connection, Prefix + name, at)).Resource is { } deleted)
             {
                 objects.Add(new(Prefix + name, deleted, ObjectState.Deleted));
                 (crd, areRestored) = (deleted, true);

@@ -112,7 +112,7 @@ sealed class ServedVersions(HistoryConnection connection)
     {
         var name = $"{version}.{group}";
         if (!served.TryGetValue(name, out var isServed))
-            served[name] = isServed = (await StoredObject.ReadAsync(connection, ApiServices + name, null)).Exists;
+            served[name] = isServed = (await ObjectLookup.ReadAsync(connection, ApiServices + name, null)).Exists;
         return isServed;
     }
 }

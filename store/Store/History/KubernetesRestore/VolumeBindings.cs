@@ -92,7 +92,7 @@ sealed class VolumeBindings(HistoryConnection connection, IEnumerable<RestoredOb
             return VolumeState.Gone;
         try
         {
-            var volume = await StoredObject.ReadAsync(connection, Prefix + name, null);
+            var volume = await ObjectLookup.ReadAsync(connection, Prefix + name, null);
             if (!volume.Exists || volume.Resource.Field("metadata").Field("deletionTimestamp") is not null)
                 return VolumeState.Gone;
             if (volume.Resource is null)
