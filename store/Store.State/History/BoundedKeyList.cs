@@ -1,6 +1,6 @@
 namespace Store.State;
 
-/// <summary>The first of the keys that a restore leaves as they are, so many that one message can tell them.</summary>
+/// <summary>The first keys that a restore leaves unchanged, as many as fit into one response.</summary>
 public sealed class BoundedKeyList<T>
 {
     const int Max = 1_000,

@@ -1,14 +1,13 @@
 namespace Store.State;
 
-/// <summary>A key of which another change is in force at the later revision than at the earlier one.</summary>
+/// <summary>A key whose latest change differs between two revisions.</summary>
 /// <param name="Before">None when the key has no history that old.</param>
 /// <param name="After">Of a deletion, too.</param>
-readonly record struct ChangedKey(KeyEntry Entry, RowId Before, bool WasThere, RowId After, bool IsThere);
+readonly record struct ChangedKey(KeyEntry Entry, RowId Before, bool Existed, RowId After, bool Exists);
 
 /// <summary>
-/// The keys of a range that differ between two revisions, in order and page by page. Parts of the index in which
-/// nothing was written since the earlier revision are not looked at, so that a few changes among millions of keys are
-/// found at once.
+/// Pages through the keys of a range that differ between two revisions, in key order. It skips the subtrees of the
+/// index without later writes, so it finds a few changes among millions of keys at once.
 /// </summary>
 /// <param name="from">Not above <paramref name="to"/>, and neither below the compacted revision.</param>
 sealed class ChangedKeyScanner(
@@ -43,10 +42,10 @@ sealed class ChangedKeyScanner(
 
         public bool Visit(in KeyEntry entry)
         {
-            var wasThere = entry.TryAt(from, out var before);
-            var isThere = entry.TryAt(to, out var after);
-            if ((wasThere || isThere) && before != after)
-                Found.Add(new(entry, before, wasThere, after, isThere));
+            var existed = entry.TryAt(from, out var before);
+            var exists = entry.TryAt(to, out var after);
+            if ((existed || exists) && before != after)
+                Found.Add(new(entry, before, existed, after, exists));
             return Found.Count < keysMax;
         }
     }

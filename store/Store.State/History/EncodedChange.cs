@@ -2,8 +2,10 @@ using System.Buffers;
 
 namespace Store.State;
 
-/// <summary>A key that differs between two revisions. What it was and is stand here as they go on the wire: each an
-/// encoded KeyValue, and empty where the key was not there.</summary>
+/// <summary>
+/// A key that differs between two revisions. Before and After are encoded KeyValue messages, and are empty if the key
+/// did not exist.
+/// </summary>
 /// <param name="Id">Of the newest write that made the difference.</param>
 /// <param name="TimeMs">Zero where nobody knows.</param>
 public readonly record struct EncodedChange(

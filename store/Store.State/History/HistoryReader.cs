@@ -5,7 +5,7 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>Why a moment cannot be read.</summary>
+/// <summary>Why a point in time does not resolve to a readable revision.</summary>
 public enum ResolveError
 {
     None,
@@ -21,8 +21,8 @@ public enum ResolveError
 }
 
 /// <summary>
-/// What was written, and when, as of one view. Answers are read while they are enumerated: the view must stay pinned,
-/// and no more is held than <paramref name="pageBytes"/>.
+/// Reads changes and their times from one view. Results are read lazily, so the view must stay pinned while they are
+/// enumerated. At most <paramref name="pageBytes"/> of rows are in memory.
 /// </summary>
 /// <param name="nowMs">Milliseconds since 1970.</param>
 /// <param name="pageBytes">Of rows that are read together in the order of their revisions, and returned in the order of
@@ -79,8 +79,8 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         var size = PageKeys;
         while (keys.Next(size) is { Count: > 0 } page)
         {
-            var before = Rows(page, static key => key.WasThere ? key.Before : RowId.None);
-            var after = Rows(page, static key => key.IsThere ? key.After : RowId.None);
+            var before = Rows(page, static key => key.Existed ? key.Before : RowId.None);
+            var after = Rows(page, static key => key.Exists ? key.After : RowId.None);
             size = NextSize(size, Math.Max(BytesOf(before), BytesOf(after)), pageBytes / 2);
             for (var i = 0; i < page.Count; i++)
             {
@@ -121,9 +121,9 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         while (keys.Next(pageKeys) is { Count: > 0 } page)
             yield return new()
             {
-                Created = page.Count(key => !key.WasThere),
-                Changed = page.Count(key => key is { WasThere: true, IsThere: true }),
-                Deleted = page.Count(key => !key.IsThere),
+                Created = page.Count(key => !key.Existed),
+                Changed = page.Count(key => key is { Existed: true, Exists: true }),
+                Deleted = page.Count(key => !key.Exists),
             };
     }
 
@@ -149,11 +149,11 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     }
 
     /// <summary>What was written to a range, newest first.</summary>
-    public IEnumerable<Change> Changes(ChangeQuery wanted, out int count, out bool more)
+    public IEnumerable<Change> Changes(ChangeQuery query, out int count, out bool more)
     {
-        var found = RecentChangeFinder.Find(Reader, wanted);
+        var found = RecentChangeFinder.Find(Reader, query);
         (count, more) = (found.Changes.Count, found.More);
-        return Read(found.Changes, wanted.KeysOnly);
+        return Read(found.Changes, query.KeysOnly);
     }
 
     IEnumerable<Change> Read(IEnumerable<FoundRow> changes, bool keysOnly)
@@ -191,7 +191,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
                     Key = UnsafeByteOperations.UnsafeWrap(key.Entry.Key),
                     Position = PositionOf(key.After),
                     TimeMs = times.Of(key.After.Main),
-                    Before = key.IsThere ? Responses.KeyValueOf(Load(key.Entry.Found(key.After))) : null,
+                    Before = key.Exists ? Responses.KeyValueOf(Load(key.Entry.Found(key.After))) : null,
                     After = kind != ChangeKind.Deleted ? Responses.KeyValueOf(Load(key.Entry.Found(key.Before))) : null,
                 };
     }
@@ -229,17 +229,17 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     ResolveError Find(PointInTime? moment, out Revision revision)
     {
         revision = new(Reader.Current);
-        switch (moment?.PointCase ?? PointInTime.PointOneofCase.None)
+        switch (point?.PointCase ?? PointInTime.PointOneofCase.None)
         {
             case PointInTime.PointOneofCase.None:
                 return ResolveError.None;
             case PointInTime.PointOneofCase.Revision:
-                revision = new(moment!.Revision);
+                revision = new(point!.Revision);
                 return revision.Value > Reader.Current ? ResolveError.InTheFuture
                     : revision.Value < Math.Max(Reader.Compacted, 0) ? ResolveError.TooOld
                     : ResolveError.None;
             default:
-                if (Candidates(moment!) is not [var only] || only.First != only.Last)
+                if (Candidates(point!) is not [var only] || only.First != only.Last)
                     return ResolveError.Ambiguous;
                 if (only.First == RevisionTimeReader.Future)
                     return ResolveError.InTheFuture;
@@ -250,11 +250,11 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
 
     /// <summary>The revisions that a time or an age may stand for. Revision 0 is before the oldest known
     /// time.</summary>
-    public IReadOnlyList<PositionRange> Candidates(PointInTime moment)
+    public IReadOnlyList<PositionRange> Candidates(PointInTime point)
     {
-        var isAge = moment.PointCase == PointInTime.PointOneofCase.AgeMs;
-        var timeMs = isAge ? nowMs - moment.AgeMs : moment.TimeMs;
-        if (isAge && moment.AgeMs == 0)
+        var isAge = point.PointCase == PointInTime.PointOneofCase.AgeMs;
+        var timeMs = isAge ? nowMs - point.AgeMs : point.TimeMs;
+        if (isAge && point.AgeMs == 0)
             return [PositionRange.Of(Reader.Current)];
         // A store whose first time is that of its initial revision was empty before.
         var oldest = view.Times.From(Revision.None)?.Revision == Revision.Initial ? Revision.Initial.Value : 0;
@@ -279,10 +279,10 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     /// <param name="rowBefore">If it was read already, like <paramref name="rowAfter"/>.</param>
     EncodedChange? Of(ChangedKey key, ReadOnlyMemory<byte>? rowBefore, ReadOnlyMemory<byte>? rowAfter, bool keysOnly)
     {
-        var before = key.WasThere ? Row.KeyValue(rowBefore ?? Load(key.Entry.Found(key.Before))) : default;
-        var after = key.IsThere ? Row.KeyValue(rowAfter ?? Load(key.Entry.Found(key.After))) : default;
+        var before = key.Existed ? Row.KeyValue(rowBefore ?? Load(key.Entry.Found(key.Before))) : default;
+        var after = key.Exists ? Row.KeyValue(rowAfter ?? Load(key.Entry.Found(key.After))) : default;
         if (
-            key is { WasThere: true, IsThere: true }
+            key is { Existed: true, Exists: true }
             && KeyValueCodec.Read(before.Span).Value.SequenceEqual(KeyValueCodec.Read(after.Span).Value)
         )
             return null;

@@ -1,7 +1,9 @@
 namespace Store.State;
 
-/// <summary>Where a Kubernetes keeps its objects. Writing there goes past its API server: past admission, quotas and
-/// conversions.</summary>
+/// <summary>
+/// The keys under which Kubernetes stores its objects. Writing them directly bypasses the API server, and with it
+/// admission, quotas and conversion.
+/// </summary>
 public static class KubernetesKeys
 {
     /// <summary>

@@ -1,5 +1,6 @@
 namespace Store.State;
 
+/// <summary>Selects changes of a key range.</summary>
 /// <param name="After">Only what was written after this revision.</param>
 /// <param name="Before">Only what stands before this change; none for everything.</param>
 public sealed record ChangeQuery(
@@ -13,27 +14,22 @@ public sealed record ChangeQuery(
 );
 
 /// <summary>
-/// The newest changes of a range, found in the index: it knows where each change of a key stands, so that only those
-/// that are answered are read. Memory for the limit, whatever the range holds.
+/// Finds the newest changes of a range in the index, without reading rows. Its memory is bounded by the limit of the
+/// query.
 /// </summary>
 struct RecentChangeFinder : IEntryVisitor
 {
-    readonly ChangeQuery wanted;
+    readonly ChangeQuery query;
     readonly long compacted;
     readonly PriorityQueue<FoundRow, RowId> newest = new();
     bool more;
 
-    RecentChangeFinder(ChangeQuery wanted, long compacted) => (this.wanted, this.compacted) = (wanted, compacted);
+    RecentChangeFinder(ChangeQuery query, long compacted) => (this.query, this.compacted) = (query, compacted);
 
-    public static (IReadOnlyList<FoundRow> Changes, bool More) Find(RangeReader reader, ChangeQuery wanted)
+    public static (IReadOnlyList<FoundRow> Changes, bool More) Find(RangeReader reader, ChangeQuery query)
     {
-        var visitor = new RecentChangeFinder(wanted, reader.Compacted);
-        IndexReader.WalkChanged(
-            reader.Root,
-            new(wanted.Key.Span, wanted.RangeEnd.Span),
-            wanted.After.Value,
-            ref visitor
-        );
+        var visitor = new RecentChangeFinder(query, reader.Compacted);
+        IndexReader.WalkChanged(reader.Root, new(query.Key.Span, query.RangeEnd.Span), query.After.Value, ref visitor);
         var changes = new FoundRow[visitor.newest.Count];
         for (var i = changes.Length - 1; i >= 0; i--)
             changes[i] = visitor.newest.Dequeue();
@@ -53,11 +49,10 @@ struct RecentChangeFinder : IEntryVisitor
     {
         var main = id.Main.Value;
         // Of what is compacted the change in force then is left, and a deletion only exactly there.
-        if (main <= wanted.After.Value || (isDeletion && main < compacted))
+        if (main <= query.After.Value || (isDeletion && main < compacted))
             return false;
-        var isWanted =
-            (isDeletion || !wanted.DeletionsOnly) && (wanted.Before.IsNone || id.CompareTo(wanted.Before) < 0);
-        if (isWanted && newest.Count < wanted.Limit)
+        var isWanted = (isDeletion || !query.DeletionsOnly) && (query.Before.IsNone || id.CompareTo(query.Before) < 0);
+        if (isWanted && newest.Count < query.Limit)
             newest.Enqueue(entry.Found(id), id);
         else if (isWanted)
         {

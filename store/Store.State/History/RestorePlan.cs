@@ -65,7 +65,7 @@ public sealed class RestorePlan
         var restored = new List<RestoredKey>(page.Count);
         foreach (var key in page)
         {
-            var then = key.WasThere ? Load(key.Entry.Found(key.Before)) : default;
+            var then = key.Existed ? Load(key.Entry.Found(key.Before)) : default;
             var keptBefore = Totals.Kept;
             if (Classify(key, then) is { } kind)
                 restored.Add(Take(key, then, kind));
@@ -85,9 +85,8 @@ public sealed class RestorePlan
                 Totals.Kept++;
             return null;
         }
-        var isLeased =
-            (key.IsThere && key.Entry.Change.Lease != 0) || (key.WasThere && Row.Fields(then.Span).Lease != 0);
-        var kind = RestoreRules.Classify(restore, Totals, key.Entry.Key, key.WasThere, key.IsThere, isLeased);
+        var isLeased = (key.Exists && key.Entry.Change.Lease != 0) || (key.Existed && Row.Fields(then.Span).Lease != 0);
+        var kind = RestoreRules.Classify(restore, Totals, key.Entry.Key, key.Existed, key.Exists, isLeased);
         if (kind != ChangeKind.Changed)
             return kind;
         var now = Load(key.Entry.Found(key.After));
@@ -95,7 +94,7 @@ public sealed class RestorePlan
     }
 
     ChangeKind KindOfKept(ChangedKey key) =>
-        !key.IsThere ? ChangeKind.Deleted
+        !key.Exists ? ChangeKind.Deleted
         : restore.UndoneRevision != 0 ? ChangeKind.Changed
         : ChangeKind.Created;
 

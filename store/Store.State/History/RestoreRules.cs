@@ -19,12 +19,12 @@ public static class RestoreRules
         Restore restore,
         RestoreTotals totals,
         ReadOnlySpan<byte> key,
-        bool wasThere,
-        bool isThere,
+        bool existed,
+        bool exists,
         bool isLeased
     )
     {
-        if (isThere && restore.OnlyDeleted)
+        if (exists && restore.OnlyDeleted)
             return null;
         if (KubernetesKeys.IsEphemeral(key))
         {
@@ -36,9 +36,9 @@ public static class RestoreRules
             totals.Leased++;
             return null;
         }
-        if (!isThere)
+        if (!exists)
             return ChangeKind.Created;
-        if (wasThere)
+        if (existed)
             return ChangeKind.Changed;
         if (restore.DeleteNew)
             return ChangeKind.Deleted;

@@ -1,8 +1,8 @@
 namespace Store.State;
 
 /// <summary>
-/// Times for many revisions in any order. Neighbours share a pair of <see cref="RevisionTimeReader"/>, so that a
-/// million changes of one minute take sixty looks.
+/// Looks up the times of many revisions in any order. Adjacent revisions share a pair of <see
+/// cref="RevisionTimeReader"/>, so a million changes within a minute take 60 lookups.
 /// </summary>
 /// <param name="compacted">The times of earlier revisions are gone.</param>
 /// <param name="nowMs">For a revision of the last second.</param>

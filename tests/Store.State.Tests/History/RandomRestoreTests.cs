@@ -291,6 +291,7 @@ public sealed class RandomRestoreTests
             var found = reader
                 .Changes(
                     new(key.Memory, end.Memory, new(low), RowId.None, limit, DeletionsOnly: false, KeysOnly: true),
+                    out _,
                     out var more
                 )
                 .ToList();
