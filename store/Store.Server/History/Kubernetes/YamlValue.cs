@@ -9,8 +9,8 @@ static class YamlValue
     /// <summary>An object with more nodes would rarely fit into <see cref="LengthMax"/>.</summary>
     const int NodesMax = 100_000;
 
-    /// <summary>The memory of the largest kind of node, an object with one field.</summary>
-    const int NodeBytes = 320;
+    /// <summary>The memory of the largest kind of node, an object with one field, and of its YAML events.</summary>
+    const int NodeBytes = 450;
 
     /// <summary>A change has two values, and clients accept messages of 4 MiB.</summary>
     const int LengthMax = 3 << 19;

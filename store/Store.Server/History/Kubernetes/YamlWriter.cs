@@ -120,6 +120,13 @@ static class YamlWriter
                 throw new InternalBufferOverflowException();
         }
 
+        /// <summary>The base method copies the string to an array.</summary>
+        public override void Write(string? value)
+        {
+            foreach (var character in value.AsSpan())
+                Write(character);
+        }
+
         public override string ToString() => text.ToString();
     }
 }
