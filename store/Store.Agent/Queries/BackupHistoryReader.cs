@@ -56,6 +56,7 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
                 wanted.DeletionsOnly,
                 wanted.KeysOnly
             ),
+            out _,
             out var more
         );
         foreach (var part in InPieces(changes))

@@ -51,7 +51,12 @@ static class HistoryMethods
             },
             Read<ChangesRequest>("Changes", changes.ChangesAsync, r => (r.Key, r.RangeEnd), "history/changes"),
             Read<ContentRequest>("Content", ranges.ContentAsync, r => (r.Key, r.RangeEnd), "history/content"),
-            Read<DifferenceRequest>("Difference", ranges.DifferenceAsync, r => (r.Key, r.RangeEnd), "history/difference"),
+            Read<DifferenceRequest>(
+                "Difference",
+                ranges.DifferenceAsync,
+                r => (r.Key, r.RangeEnd),
+                "history/difference"
+            ),
             new ServerStream<RestoreRequest>(
                 "Restore",
                 (request, _, call) => restores.RestoreAsync(request, call),

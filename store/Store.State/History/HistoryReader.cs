@@ -41,7 +41,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     /// <summary>The reading that the current time was taken from.</summary>
     public ClockReading Clock { get; init; } = new(nowMs);
 
-    /// <summary>The first moment that can be read.</summary>
+    /// <summary>The oldest revision that can be read.</summary>
     public ResolvedRevision Oldest
     {
         get
@@ -58,10 +58,10 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
 
     public ResolvedRevision Newest => Resolved(new(Reader.Current));
 
-    /// <summary>The moment's revision, with the time at which it was made.</summary>
-    public ResolveError Find(PointInTime? moment, out ResolvedRevision found)
+    /// <summary>Resolves a point in time; null is the current revision.</summary>
+    public ResolveError Find(PointInTime? point, out ResolvedRevision found)
     {
-        var problem = Find(moment, out Revision revision);
+        var problem = Find(point, out Revision revision);
         found = problem == ResolveError.None ? Resolved(revision) : new();
         return problem;
     }
@@ -226,7 +226,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     /// <summary>Of a restore to a revision that is not compacted.</summary>
     public RestorePlan Plan(Protocol.Replicated.Restore restore) => new(Reader, restore);
 
-    ResolveError Find(PointInTime? moment, out Revision revision)
+    ResolveError Find(PointInTime? point, out Revision revision)
     {
         revision = new(Reader.Current);
         switch (point?.PointCase ?? PointInTime.PointOneofCase.None)

@@ -45,8 +45,11 @@ sealed class BackupService(
     public static ValueTask<RpcResult> RoleAsync(RoleRequest request, RpcCall call) =>
         new(RpcResult.Of(new RoleResponse { Name = AuthView.Backup }));
 
-    public Task ServeQueriesAsync(RequestStream<AgentResponse> responses, IServerStreamWriter<IMessage> queries, RpcCall call) =>
-        agents.ServeAsync(responses, queries, call);
+    public Task ServeQueriesAsync(
+        RequestStream<AgentResponse> responses,
+        IServerStreamWriter<IMessage> queries,
+        RpcCall call
+    ) => agents.ServeAsync(responses, queries, call);
 
     public ValueTask<RpcResult> ClusterAsync(ClusterRequest request, RpcCall call) =>
         new(

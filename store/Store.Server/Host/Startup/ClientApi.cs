@@ -144,9 +144,7 @@ static class ClientApi
         [
             new(GatewayPaths.Prefix, Endpoints.Web, serve) { IsPrefix = true },
             new(GatewayPaths.BetaPrefix, Endpoints.Web, serve) { IsPrefix = true },
-            .. ConsolePages.Paths.Select(path => new HttpRoute(path, Endpoints.Web, http =>
-                ConsolePages.InvokeAsync(http, PlainResponse.NotFoundAsync)
-            )),
+            .. ConsolePages.Routes,
         ];
     }
 }
