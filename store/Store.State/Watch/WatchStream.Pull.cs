@@ -47,8 +47,8 @@ public sealed partial class WatchStream
     /// <see cref="Wake"/>.
     /// </summary>
     /// <param name="history">Of the view as of the last <see cref="Take"/> or newer.</param>
-    /// <param name="bytesMax">A larger piece is left for a later call, so that a stream keeps no events alive while it
-    /// waits for memory.</param>
+    /// <param name="bytesMax">A larger piece, or one with an event above half of this size, is left for a later call.
+    /// A stream therefore keeps no events alive while it waits for memory.</param>
     public bool Pull(IEventHistory history, List<WatchAnswer> answers, long bytesMax = long.MaxValue)
     {
         (pullBytesMax, PulledBytes, PostponedBytes, matchBytes, loadedBytes) = (bytesMax, 0, 0, 0, 0);
@@ -121,11 +121,14 @@ public sealed partial class WatchStream
         var last = new Revision(Math.Min(position.Value, from.Value + limits.PieceRevisionsMax - 1));
         if (history.Read(from, last) is not { } changes)
             return null;
-        var (bytes, looks, matchBytesBefore) = (0L, 0, matchBytes);
+        var (bytes, largest, looks, matchBytesBefore) = (0L, 0L, 0, matchBytes);
         foreach (var change in changes)
         {
             for (var i = 0; i < change.Events.Count && !IsOverloaded; i++)
-                bytes += Collect(change.Events[i], history, forCatchingUp);
+            {
+                var size = Collect(change.Events[i], history, forCatchingUp);
+                (bytes, largest) = (bytes + size, Math.Max(largest, size));
+            }
             looks += change.Events.Count;
             if (bytes < limits.PieceBytesMax && looks < limits.PieceChangesMax && matchBytes < limits.MatchBytesMax / 8)
                 continue;
@@ -133,7 +136,7 @@ public sealed partial class WatchStream
             break;
         }
         bytes += matchBytes - matchBytesBefore;
-        if (bytes > pullBytesMax || IsOverloaded)
+        if (bytes > pullBytesMax || largest > pullBytesMax / 2 || IsOverloaded)
             return Postpone(from, bytes);
         PulledBytes += bytes;
         foreach (var group in touched)

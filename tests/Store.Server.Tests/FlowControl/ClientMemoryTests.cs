@@ -31,7 +31,7 @@ public sealed class ClientMemoryTests
     {
         var (greedy, closed) = (new Client("greedy"), new TaskCompletionSource());
         Connect(new("other")).Add(6 * MiB);
-        Connect(greedy, closed.SetResult).Add(5 * MiB);
+        Connect(greedy, closed.SetResult).AddBuffer(5 * MiB);
         Connect(greedy).Add(3 * MiB);
         Connect(greedy).Add(3 * MiB);
         await closed.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
@@ -58,6 +58,19 @@ public sealed class ClientMemoryTests
         Assert.Equal(0, memory.Bytes);
         buffer.Dispose();
         Assert.Equal(0, memory.Bytes);
+    }
+
+    [Fact]
+    public void Calls_that_outlive_their_connection_count_until_they_end()
+    {
+        var client = new Client("reconnecting");
+        var first = Connect(client);
+        first.Add(13 * MiB);
+        first.Dispose();
+        Assert.False(Connect(client).HasRoom(MemoryUse.Request));
+        first.Add(-13 * MiB + 100);
+        first.Add(-100);
+        Assert.Equal((0, 0), (memory.Bytes, client.HeldBytes));
     }
 
     ConnectionMemory Connect(Client client, Action? closed = null) => new(memory, () => client, _ => closed?.Invoke());

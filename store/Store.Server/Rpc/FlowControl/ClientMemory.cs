@@ -31,6 +31,9 @@ sealed class ClientMemory(long bytesMax)
     readonly Dictionary<ConnectionMemory, Holding> holdings = [];
     long bytes;
 
+    /// <summary>The part that closing connections can release.</summary>
+    long openBytes;
+
     public long Bytes => Volatile.Read(ref bytes);
 
     public StreamBufferPool Blocks { get; } = new(retainedBytes: Math.Min(bytesMax / 8, 32 << 20));
@@ -44,7 +47,7 @@ sealed class ClientMemory(long bytesMax)
         lock (gate)
         {
             Settle(connection);
-            if (bytes > bytesMax)
+            if (openBytes > bytesMax)
                 Shed();
         }
     }
@@ -52,30 +55,34 @@ sealed class ClientMemory(long bytesMax)
     void Settle(ConnectionMemory connection)
     {
         if (holdings.Remove(connection, out var old))
-            Add(old.Client, -old.Bytes);
-        var holding = new Holding(connection.Client, connection.Report());
+            Add(old, -old.Bytes);
+        var (balance, isClosed) = connection.Report();
+        var holding = new Holding(connection.Client, balance, isClosed);
         if (holding.Bytes <= 0)
             return;
         holdings.Add(connection, holding);
-        Add(holding.Client, holding.Bytes);
+        Add(holding, balance);
     }
 
-    void Add(Client client, long added)
+    void Add(Holding holding, long added)
     {
-        client.HeldBytes += added;
+        holding.Client.HeldBytes += added;
+        openBytes += holding.IsClosed ? 0 : added;
         Volatile.Write(ref bytes, bytes + added);
     }
 
     void Shed()
     {
-        while (bytes > bytesMax / 8 * 7)
+        while (openBytes > bytesMax / 8 * 7)
         {
-            var largest = holdings.MaxBy(each => (each.Value.Client.HeldBytes, each.Value.Bytes)).Key;
+            var largest = holdings
+                .MaxBy(each => (!each.Value.IsClosed, each.Value.Client.HeldBytes, each.Value.Bytes))
+                .Key;
             largest.Abort();
             Settle(largest);
             FlowControlMetrics.ConnectionsShed.Add();
         }
     }
 
-    readonly record struct Holding(Client Client, long Bytes);
+    readonly record struct Holding(Client Client, long Bytes, bool IsClosed);
 }

@@ -68,7 +68,7 @@ sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Action<Conn
 
     void ReportIfChanged()
     {
-        if (Math.Abs(Bytes - Volatile.Read(ref reported)) >= StepBytes && !isClosed)
+        if (isClosed || Math.Abs(Bytes - Volatile.Read(ref reported)) >= StepBytes)
             all.Update(this);
     }
 
@@ -94,12 +94,14 @@ sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Action<Conn
         return true;
     }
 
-    /// <summary>The balance that <see cref="ClientMemory"/> counts from now on.</summary>
-    internal long Report()
+    /// <summary>The balance that <see cref="ClientMemory"/> counts from now on. A call that waits for the log outlives
+    /// its connection, so its objects count until it ends.</summary>
+    internal (long Bytes, bool IsClosed) Report()
     {
-        var balance = isClosed ? 0 : Bytes;
+        var closed = isClosed;
+        var balance = closed ? Volatile.Read(ref objectBytes) : Bytes;
         Volatile.Write(ref reported, balance);
-        return balance;
+        return (balance, closed);
     }
 
     /// <summary>Closes the connection on another thread: the caller may hold Kestrel's locks.</summary>
