@@ -45,7 +45,7 @@ static class ClusterFlags
 
     public static ServerOptions Read(FlagValues flags)
     {
-        if (flags["listen-client-urls"].IsGiven && !flags["advertise-client-urls"].IsGiven && !flags.FromFile)
+        if (flags["listen-client-urls"].IsSet && !flags["advertise-client-urls"].IsSet && !flags.FromFile)
             throw new ConfigurationException(
                 "--advertise-client-urls is required when --listen-client-urls is set explicitly"
             );

@@ -71,7 +71,7 @@ static class FeatureGates
                 gate.Name,
                 gate.Stage,
                 given.TryGetValue(gate.Name, out var on) ? on
-                    : gate.OldFlag is { } flag && flags[flag].IsGiven ? flags[flag].Boolean
+                    : gate.OldFlag is { } flag && flags[flag].IsSet ? flags[flag].Boolean
                     : gate.Default
             )),
         ];

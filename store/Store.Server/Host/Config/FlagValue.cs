@@ -13,7 +13,7 @@ sealed class FlagValue(Flag flag, string? given, ICollection<string> notices)
     /// <summary>.NET's timers accept 49.7 days, and some add a margin to the period.</summary>
     static readonly TimeSpan LongestTimer = TimeSpan.FromDays(30);
 
-    public bool IsGiven => given is not null;
+    public bool IsSet => given is not null;
 
     public FlagValue Default => new(flag, null, notices);
 

@@ -23,7 +23,7 @@ sealed class FlagValues
         var values = new FlagValues();
         values.ReadArguments(arguments);
         values.ReadEnvironment(environment);
-        if (values["config-file"].Text is { Length: > 0 } path && !values["version"].IsGiven && !values["help"].IsGiven)
+        if (values["config-file"].Text is { Length: > 0 } path && !values["version"].IsSet && !values["help"].IsSet)
             values.ReadFile(path);
         foreach (var (name, value) in values.given)
         {

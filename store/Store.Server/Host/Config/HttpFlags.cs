@@ -21,8 +21,8 @@ static class HttpFlags
         {
             Gateway = flags["enable-grpc-gateway"].Boolean,
             Origins = flags["cors"].List,
-            OriginsAreGiven = flags["cors"].IsGiven,
+            OriginsAreGiven = flags["cors"].IsSet,
             Hosts = flags["host-whitelist"].List,
-            HostsAreGiven = flags["host-whitelist"].IsGiven,
+            HostsAreGiven = flags["host-whitelist"].IsSet,
         };
 }
