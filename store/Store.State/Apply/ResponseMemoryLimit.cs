@@ -27,6 +27,9 @@ sealed class ResponseMemoryLimit(long costMax)
 
     public long Left { get; private set; }
 
+    /// <summary>The cost of the rows that were taken for all commands so far.</summary>
+    public long TotalTaken { get; private set; }
+
     /// <summary>Something was left out: the answer is worth nothing.</summary>
     public bool IsExceeded { get; private set; }
 
@@ -44,7 +47,9 @@ sealed class ResponseMemoryLimit(long costMax)
     {
         if (!IsAwaited || IsExceeded)
             return false;
-        Left -= ResponseCost.Of(keyValueBytes);
+        var cost = ResponseCost.Of(keyValueBytes);
+        Left -= cost;
+        TotalTaken += cost;
         IsExceeded = Left < 0;
         return !IsExceeded;
     }

@@ -37,8 +37,8 @@ public sealed record StateOptions
 /// </summary>
 public sealed partial class StateMachine
 {
-    /// <summary>Written bytes that count as one change. A role is written anew, whole, with each of its permissions: a
-    /// few bytes in the log may be a megabyte here.</summary>
+    /// <summary>Retained bytes that count as one change. A few bytes in the log may be a megabyte here: a role is
+    /// rewritten whole, <c>ignore_value</c> copies a value, and a transaction reads a range.</summary>
     const long BytesOfChange = 4 << 10;
 
     readonly IKeyValueEngine engine;
@@ -52,6 +52,7 @@ public sealed partial class StateMachine
     readonly AuthTable auth;
     readonly Quota quota;
     readonly RevisionTimeWriter times;
+    readonly ResponseMemoryLimit responses;
     readonly CommandApplier commands;
     readonly HashHistory trail = new();
 
@@ -67,7 +68,8 @@ public sealed partial class StateMachine
         auth = new(batch);
         quota = new(store, leases, cluster);
         times = new(batch, engine);
-        commands = new(store, leases, cluster, new(auth, leases), quota, times, new(options.AnswerBytesMax));
+        responses = new(options.AnswerBytesMax);
+        commands = new(store, leases, cluster, new(auth, leases), quota, times, responses);
     }
 
     /// <summary>
@@ -147,8 +149,8 @@ public sealed partial class StateMachine
     /// below it are skipped. One result for each entry applied, in order.</summary>
     /// <param name="isAwaited">Tells by its id whether somebody waits here for the answer to a request: the others'
     /// have no rows. Null: all are awaited.</param>
-    /// <param name="changesMax">Once so many changes of keys were made, or as much was written, the entries that are
-    /// left are not applied.</param>
+    /// <param name="changesMax">Once so many changes of keys were made, or as much memory is retained, the entries
+    /// that are left are not applied.</param>
     public IReadOnlyList<ApplyResult> Apply(
         IReadOnlyList<Entry> entries,
         Func<ulong, bool>? isAwaited = null,
@@ -159,12 +161,14 @@ public sealed partial class StateMachine
         store.RefreshCache();
         var results = new List<ApplyResult>(entries.Count);
         commands.Operations = 0;
-        var indexed = store.RowsIndexed;
+        var (indexed, taken) = (store.RowsIndexed, responses.TotalTaken);
         foreach (var entry in entries)
         {
             if (entry.Index <= Applied)
                 continue;
-            if (store.RowsIndexed - indexed + batch.Writes.SizeBytes / BytesOfChange >= changesMax)
+            // The batch and the changes share their rows, but only the changes keep those that were written ahead.
+            var retained = Math.Max(batch.Writes.SizeBytes, store.ChangeBytes) + responses.TotalTaken - taken;
+            if (store.RowsIndexed - indexed + retained / BytesOfChange >= changesMax)
                 break;
             Invariant.Require(entry.Index == Applied.Next);
             results.Add(commands.Run(entry, isAwaited));

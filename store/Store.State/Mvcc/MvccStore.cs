@@ -59,6 +59,9 @@ sealed class MvccStore
     /// <inheritdoc cref="StateView.HistoryBytes"/>
     public long HistoryBytes { get; private set; }
 
+    /// <summary>Rows and previous values that the running apply keeps for watchers, also those written ahead.</summary>
+    public long ChangeBytes { get; private set; }
+
     public long CachedBytes => Cache.Bytes;
 
     ValueCache Cache => published.Cache;
@@ -132,6 +135,7 @@ sealed class MvccStore
         if (changes.Count > ChangesKeptMax)
             changes = [];
         changes.Clear();
+        ChangeBytes = 0;
     }
 
     /// <summary>A root for readers; the writer copies from here on.</summary>
@@ -264,7 +268,9 @@ sealed class MvccStore
             WriteRowsAhead();
         var superseded = previous is { } entry ? Cache.Supersede(entry.Id) : null;
         // What the same transaction has put is nobody's previous value.
-        changes.Add(new(id, row, previous?.Main == id.Main.Value ? default : superseded.GetValueOrDefault()));
+        var previousRow = previous?.Main == id.Main.Value ? default : superseded.GetValueOrDefault();
+        changes.Add(new(id, row, previousRow));
+        ChangeBytes += row.Length + previousRow.Length;
         Changes++;
     }
 
