@@ -10,7 +10,7 @@ static class YamlValue
     const int NodesMax = 100_000;
 
     /// <summary>The memory of the largest kind of node, an object with one field, and of its YAML events.</summary>
-    const int NodeBytes = 450;
+    const int NodeBytes = 560;
 
     /// <summary>A change has two values, and clients accept messages of 4 MiB.</summary>
     const int LengthMax = 3 << 19;
