@@ -9,6 +9,9 @@ static class ResidentCost
     /// <summary>A longer key shares its leaf with few others, and is often copied as a separator.</summary>
     const int ShortKeyBytesMax = 1 << 10;
 
+    /// <summary>A longer key can end up alone in its leaf: packed, as a recent change, and as a separator.</summary>
+    const int SharedLeafKeyBytesMax = IndexNode.BytesMax / 4;
+
     /// <summary>An uncompacted older revision of a key, in an array that grows by doubling.</summary>
     const int OlderRevision = OlderRow.Bytes * 3 / 2;
 
@@ -31,7 +34,7 @@ static class ResidentCost
         change.Tombstone && olderRevisions == 0
             ? 0
             : Key
-                + (keyBytes > ShortKeyBytesMax ? 2L * keyBytes : keyBytes)
+                + (long)CopiesOfKey(keyBytes) * keyBytes
                 + (long)olderRevisions * OlderRevision
                 + (change.Lease == 0 ? 0 : Attachment + keyBytes);
 
@@ -44,4 +47,12 @@ static class ResidentCost
 
     public static long OfHistory(in KeyEntry? entry) =>
         entry is { } known ? OfHistory(known.KeyBytes, known.Older.Count, known.Change) : 0;
+
+    static int CopiesOfKey(int keyBytes) =>
+        keyBytes switch
+        {
+            <= ShortKeyBytesMax => 1,
+            <= SharedLeafKeyBytesMax => 2,
+            _ => 3,
+        };
 }
