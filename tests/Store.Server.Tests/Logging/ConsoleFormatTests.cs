@@ -16,9 +16,9 @@ public class ConsoleFormatTests
         )
         {
             var logger = lines.CreateLogger("Store");
-            Log.ClientListeners(logger, ["a:1", "b:1"]);
-            Log.DefaultQuota(logger, 7, "7 B,\n\u001b[2J");
-            Log.Ready(logger);
+            StartupLog.ClientListeners(logger, ["a:1", "b:1"]);
+            StartupLog.DefaultQuota(logger, 7, "7 B,\n\u001b[2J");
+            StartupLog.Ready(logger);
         }
 
         Assert.Equal(
@@ -49,7 +49,7 @@ public class ConsoleFormatTests
                 TimeProvider.System
             )
         )
-            Log.Ready(lines.CreateLogger("Store"));
+            StartupLog.Ready(lines.CreateLogger("Store"));
         Assert.Contains("ready to serve", Encoding.UTF8.GetString(written.ToArray()), StringComparison.Ordinal);
     }
 
@@ -65,7 +65,7 @@ public class ConsoleFormatTests
         );
         using var written = new MemoryStream();
         using (var lines = new EtcdLoggerProvider([new StreamOutput(written)], new() { Json = false }, time))
-            Log.Ready(lines.CreateLogger("Store"));
+            StartupLog.Ready(lines.CreateLogger("Store"));
         Assert.StartsWith(expected + "\tinfo\t", Encoding.UTF8.GetString(written.ToArray()), StringComparison.Ordinal);
     }
 }
