@@ -1,5 +1,16 @@
 using System.CommandLine;
-using Store.Server;
+using Store.Commands;
+using Store.Commands.Agent;
+using Store.Commands.Completion;
+using Store.Commands.Debugging;
+using Store.Commands.Inspect;
+using Store.Commands.Migrate;
+using Store.Commands.Recover;
+using Store.Commands.Salvage;
+using Store.Commands.Snapshots;
+using Store.Config;
+using Store.History.Cli;
+using Store.Node.Versioning;
 
 namespace Store;
 

@@ -1,15 +1,19 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Store;
+using Store.Commands;
+using Store.Commands.Etcdctl;
+using Store.Config;
 using Store.Protocol;
-using Store.Server;
+using Store.Startup;
 using Store.Storage;
+using Store.Telemetry.Logging;
 
 return await UnhandledErrors.RunAsync(() => RunAsync(args));
 
 static async Task<int> RunAsync(string[] args)
 {
-    FileModes.KeepFromOthers();
+    FileModes.RestrictToOwner();
 
     // With TERM, .NET switches the terminal to other arrow keys when it starts, and does not switch it back.
     Environment.SetEnvironmentVariable("TERM", null);

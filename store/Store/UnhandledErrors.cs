@@ -1,5 +1,7 @@
+using Store.Node;
+using Store.Node.Bootstrap;
 using Store.Protocol;
-using Store.Server;
+using Store.Startup;
 
 namespace Store;
 

@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Architecture.Tests;
 
-/// <summary>Who may know whom. The table is the design; a new arrow is a decision, made here.</summary>
+/// <summary>The allowed project references. A project can also use what those projects reference.</summary>
 public sealed class DependencyTests
 {
     static readonly Dictionary<string, string[]> Allowed = new(StringComparer.Ordinal)
@@ -13,9 +13,14 @@ public sealed class DependencyTests
         ["Store.Raft"] = [],
         ["Store.State"] = ["Store.Raft", "Store.Protocol"],
         ["Store.Storage"] = ["Store.State", "Store.Raft"],
-        ["Store.Server"] = ["Store.State", "Store.Storage", "Store.Protocol", "Store.Raft", "Store.Tls"],
-        ["Store.Agent"] = ["Store.Protocol", "Store.Storage", "Store.Tls"],
-        ["Store"] = ["Store.Server", "Store.Agent"],
+        ["Store.Telemetry"] = ["Store.Protocol"],
+        ["Store.Net"] = ["Store.Telemetry", "Store.Tls"],
+        ["Store.Node"] = ["Store.Net", "Store.Storage"],
+        ["Store.Rpc"] = ["Store.Node"],
+        ["Store.Api"] = ["Store.Rpc"],
+        ["Store.History"] = ["Store.Api", "Store.Agent"],
+        ["Store.Agent"] = ["Store.Protocol", "Store.Storage", "Store.Telemetry", "Store.Tls"],
+        ["Store"] = ["Store.History"],
         ["Operator.Api"] = [],
         ["Operator.Core"] = ["Operator.Api", "Store.Tls"],
         ["Operator.Controller"] = ["Operator.Core", "Store.Protocol", "Store.Tls"],

@@ -1,8 +1,14 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Time.Testing;
+using Store.Agent.Backups;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Restore;
+using Store.Agent.Scratch;
+using Store.Agent.Targets;
 using Store.State;
 using Store.State.Tests;
-using Store.Tls;
+using Store.Telemetry.Throttling;
 
 namespace Store.Agent.Tests;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Store.Agent.Targets;
 
 namespace Store.Agent.Tests;
 

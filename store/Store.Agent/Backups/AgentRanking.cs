@@ -1,6 +1,7 @@
 using System.Globalization;
+using Store.Agent.Members;
 
-namespace Store.Agent;
+namespace Store.Agent.Backups;
 
 /// <summary>
 /// Ranks the agents without coordination: followers by member ID, then the leader. The first one takes the backups. If

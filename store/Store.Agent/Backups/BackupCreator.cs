@@ -1,10 +1,13 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
+using Store.Agent.Format;
+using Store.Agent.Members;
+using Store.Agent.Scratch;
 using Store.Protocol.Backup;
 using Store.Storage;
-using Store.Tls;
+using Store.Telemetry.Throttling;
 
-namespace Store.Agent;
+namespace Store.Agent.Backups;
 
 /// <summary>
 /// Takes one backup. It copies the member's snapshot into scratch space and uploads it from there, so a slow target

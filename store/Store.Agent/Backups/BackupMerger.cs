@@ -1,6 +1,10 @@
-using Store.Tls;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Restore;
+using Store.Agent.Scratch;
+using Store.Telemetry.Throttling;
 
-namespace Store.Agent;
+namespace Store.Agent.Backups;
 
 /// <summary>
 /// Merges incremental backups. It publishes the merged backup before it removes the originals, so a restore works at

@@ -1,9 +1,14 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Restore;
+using Store.Agent.Scratch;
+using Store.Agent.Targets;
 using Store.Storage;
-using Store.Tls;
+using Store.Telemetry.Throttling;
 
-namespace Store.Agent;
+namespace Store.Agent.Backups;
 
 /// <summary>
 /// Stores a backup: its content in parts, then everything read back and opened, then the manifest. Whatever ends it

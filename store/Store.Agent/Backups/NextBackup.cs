@@ -1,4 +1,8 @@
-namespace Store.Agent;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Members;
+
+namespace Store.Agent.Backups;
 
 /// <param name="FullInterval">From the beginning of one to the next.</param>
 /// <param name="DeltaInterval">How far behind the newest recoverable moment may be, while there are writes.</param>

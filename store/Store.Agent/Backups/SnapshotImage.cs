@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using Store.State;
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Backups;
 
 /// <summary>Buckets as the content of a backup: the file that a member would send of them, with its SHA-256 behind
 /// it.</summary>

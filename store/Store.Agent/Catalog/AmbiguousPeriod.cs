@@ -1,6 +1,7 @@
+using Store.Agent.Format;
 using Store.State;
 
-namespace Store.Agent;
+namespace Store.Agent.Catalog;
 
 /// <summary>
 /// Times that may not identify one revision, because a clock was wrong. The operator rejects a restore to such a time

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using Store.Agent.Format;
+using Store.Agent.Targets;
 
-namespace Store.Agent;
+namespace Store.Agent.Catalog;
 
 /// <summary>
 /// The backups at a target, which are the ones that have a manifest; there is no other index. Manifests are immutable,

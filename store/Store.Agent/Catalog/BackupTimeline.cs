@@ -1,6 +1,7 @@
+using Store.Agent.Format;
 using Store.State;
 
-namespace Store.Agent;
+namespace Store.Agent.Catalog;
 
 /// <summary>A recovery point, and the backup that holds it.</summary>
 readonly record struct BackupPoint(Manifest Backup, RecoveryPoint Point)

@@ -1,4 +1,6 @@
-namespace Store.Agent;
+using Store.Agent.Format;
+
+namespace Store.Agent.Catalog;
 
 /// <summary>The result of reading a <see cref="BackupCatalog"/>.</summary>
 /// <param name="Backups">Of all clusters whose backups are here.</param>

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using Store.Agent.Format;
+using Store.Agent.Scratch;
 
-namespace Store.Agent;
+namespace Store.Agent.Catalog;
 
 /// <summary>The incremental backups that are merged into one.</summary>
 /// <param name="Deltas">Oldest first, without a gap.</param>

@@ -1,4 +1,4 @@
-namespace Store.Agent;
+namespace Store.Agent.Catalog;
 
 /// <summary>
 /// Protects the parts of a backup that is still being written. An object is garbage once this agent has seen it without

@@ -1,7 +1,8 @@
 using System.Globalization;
+using Store.Agent.Format;
 using Store.State;
 
-namespace Store.Agent;
+namespace Store.Agent.Catalog;
 
 /// <summary>Which backups make the state of a revision: a full one, and deltas after it that leave no gap.</summary>
 /// <param name="Chain">The full one first.</param>

@@ -1,4 +1,4 @@
-namespace Store.Agent;
+namespace Store.Agent.Catalog;
 
 /// <summary>What to go back to.</summary>
 public abstract record RecoveryTarget

@@ -1,4 +1,6 @@
-namespace Store.Agent;
+using Store.Agent.Format;
+
+namespace Store.Agent.Catalog;
 
 /// <summary>A period in which every point in time can be restored. A lone full backup has equal bounds.</summary>
 /// <remarks>In whole seconds, and rounded up: who copies such a time finds the state that it stands for.</remarks>

@@ -1,4 +1,6 @@
-namespace Store.Agent;
+using Store.Agent.Format;
+
+namespace Store.Agent.Catalog;
 
 /// <summary>What is kept at least.</summary>
 /// <param name="EveryMomentDays">So many days before the newest backup, any moment.</param>

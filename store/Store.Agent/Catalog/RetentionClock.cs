@@ -1,6 +1,7 @@
+using Store.Agent.Format;
 using Store.State;
 
-namespace Store.Agent;
+namespace Store.Agent.Catalog;
 
 /// <summary>
 /// Dates backups for retention: in the order in which they were taken, and apart by the time that has really elapsed.

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Store.Agent;
+namespace Store.Agent.Format;
 
 /// <summary>
 /// What a key file holds: 32 bytes, as they are or in hexadecimal or base64, and perhaps an RSA key in PEM. One key

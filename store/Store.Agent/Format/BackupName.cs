@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Store.Agent;
+namespace Store.Agent.Format;
 
 /// <summary>
 /// Where the objects of a backup are. A list of names is enough to see what there is, and what belongs to no backup.

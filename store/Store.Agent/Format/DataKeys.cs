@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 
-namespace Store.Agent;
+namespace Store.Agent.Format;
 
 /// <param name="Wrapped">As it stands in manifests; null for the one key that follows from the key file.</param>
 sealed record DataKey(byte[] Bytes, WrappedKey? Wrapped = null);

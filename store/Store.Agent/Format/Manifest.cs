@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
-namespace Store.Agent;
+namespace Store.Agent.Format;
 
 public enum BackupKind
 {

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Store.Agent;
+namespace Store.Agent.Format;
 
 /// <summary>
 /// Writes and reads manifests. With a key, a manifest cannot be altered to refer to another backup's parts.

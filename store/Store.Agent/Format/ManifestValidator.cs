@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Store.Agent;
+namespace Store.Agent.Format;
 
 /// <summary>
 /// Validates a manifest. Without a key, anyone with write access to the bucket can create one, and its names become

@@ -6,7 +6,7 @@ using System.Text;
 using Store.Storage;
 using ZstdSharp;
 
-namespace Store.Agent;
+namespace Store.Agent.Format;
 
 /// <summary>
 /// One stored object of a backup, as <see cref="PartEncoder"/> makes it: up to <see cref="PlainBytesMax"/> of its

@@ -1,7 +1,7 @@
 using System.Buffers;
 using ZstdSharp;
 
-namespace Store.Agent;
+namespace Store.Agent.Format;
 
 /// <summary>
 /// Makes parts of a backup's content as it comes. Compressing a whole part in one go would keep a processor from the

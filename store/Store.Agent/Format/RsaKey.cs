@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 
-namespace Store.Agent;
+namespace Store.Agent.Format;
 
 /// <summary>
 /// A public key, which encrypts, or a private one, which also decrypts: RSA-OAEP with SHA-256, which openssl knows,

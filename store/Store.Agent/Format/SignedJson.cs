@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Store.Agent;
+namespace Store.Agent.Format;
 
 /// <summary>
 /// JSON that people can read, and behind it a line that holds it together. With a key the line is a MAC, so that nobody

@@ -1,4 +1,9 @@
-namespace Store.Agent;
+using Store.Agent.Backups;
+using Store.Agent.Catalog;
+using Store.Agent.Members;
+using Store.Agent.Targets;
+
+namespace Store.Agent.Loops;
 
 /// <summary>Everything that `store agent` was told.</summary>
 public sealed record AgentOptions

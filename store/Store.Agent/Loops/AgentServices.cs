@@ -1,4 +1,14 @@
-namespace Store.Agent;
+using Store.Agent.Backups;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Members;
+using Store.Agent.Monitoring;
+using Store.Agent.Restore;
+using Store.Agent.Scratch;
+using Store.Agent.Targets;
+using Store.Agent.Verification;
+
+namespace Store.Agent.Loops;
 
 /// <summary>
 /// The clients and components that the agent's loops share. They are recreated when the key file changes.

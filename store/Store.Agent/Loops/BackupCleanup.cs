@@ -1,7 +1,11 @@
 using Microsoft.Extensions.Logging;
-using Store.Tls;
+using Store.Agent.Backups;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Monitoring;
+using Store.Telemetry.Throttling;
 
-namespace Store.Agent;
+namespace Store.Agent.Loops;
 
 /// <summary>
 /// Applies retention, merges incremental backups and collects garbage. Two agents may run it concurrently.

@@ -1,7 +1,12 @@
 using Microsoft.Extensions.Logging;
-using Store.Tls;
+using Store.Agent.Backups;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Members;
+using Store.Agent.Monitoring;
+using Store.Telemetry.Throttling;
 
-namespace Store.Agent;
+namespace Store.Agent.Loops;
 
 /// <summary>
 /// One agent's life: look, decide, take, tidy up, and look again. Nothing is remembered that is not at the target:

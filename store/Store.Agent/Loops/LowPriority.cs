@@ -1,7 +1,7 @@
 using System.Globalization;
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Loops;
 
 /// <summary>
 /// Has every thread of the agent stand back behind the member's, which share its processors: compressing and checking

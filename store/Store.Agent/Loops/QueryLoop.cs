@@ -1,10 +1,12 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Store.Agent.Monitoring;
+using Store.Agent.Queries;
 using Store.Protocol.Backup;
 using Store.State;
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Loops;
 
 /// <summary>
 /// Serves the member's queries about backups and compacted revisions (`Backup.ServeQueries`). The agent opens the

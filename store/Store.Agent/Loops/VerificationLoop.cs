@@ -1,6 +1,9 @@
 using Microsoft.Extensions.Logging;
+using Store.Agent.Catalog;
+using Store.Agent.Monitoring;
+using Store.Agent.Verification;
 
-namespace Store.Agent;
+namespace Store.Agent.Loops;
 
 /// <summary>
 /// Periodically verifies a restore on the active agent. It first takes an incremental backup with the member's hash.

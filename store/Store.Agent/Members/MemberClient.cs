@@ -1,10 +1,12 @@
 using System.Runtime.CompilerServices;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Store.Agent.Format;
+using Store.Agent.Targets;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
 
-namespace Store.Agent;
+namespace Store.Agent.Members;
 
 /// <summary>A copy that is under way: what it is of, then its content.</summary>
 public sealed class MemberCopy(CopyHead head, AsyncServerStreamingCall<CopyResponse> call) : IDisposable

@@ -1,4 +1,4 @@
-namespace Store.Agent;
+namespace Store.Agent.Members;
 
 /// <param name="Endpoint">The client URL of the member beside the agent.</param>
 /// <param name="CaFile">Null takes the system's authorities.</param>

@@ -1,4 +1,6 @@
-namespace Store.Agent;
+using Store.Agent.Format;
+
+namespace Store.Agent.Members;
 
 /// <summary>What a member told of itself a moment ago.</summary>
 /// <param name="Revision">Of its own state, which may be behind the leader's.</param>

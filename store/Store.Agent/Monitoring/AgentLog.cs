@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Store.Agent;
+namespace Store.Agent.Monitoring;
 
 /// <summary>Everything that the agent says, in one place.</summary>
 static partial class AgentLog

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
+using Store.Agent.Format;
 
-namespace Store.Agent;
+namespace Store.Agent.Monitoring;
 
 /// <summary>What Prometheus sees of the agent. Every figure is one that an alert or a graph asks for.</summary>
 static class AgentMetrics

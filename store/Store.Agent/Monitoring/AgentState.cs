@@ -1,4 +1,10 @@
-namespace Store.Agent;
+using Store.Agent.Backups;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Members;
+using Store.Agent.Verification;
+
+namespace Store.Agent.Monitoring;
 
 /// <summary>The agent's status, written by its loops and read by metrics and endpoints.</summary>
 sealed class AgentState

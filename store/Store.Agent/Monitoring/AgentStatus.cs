@@ -1,4 +1,8 @@
-namespace Store.Agent;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Verification;
+
+namespace Store.Agent.Monitoring;
 
 /// <param name="Failure">One of <see cref="BackupFailure"/>.</param>
 public sealed record FailedAttempt(DateTimeOffset At, string Failure, string Message);

@@ -1,6 +1,7 @@
+using Store.Agent.Verification;
 using Store.Protocol.History;
 
-namespace Store.Agent;
+namespace Store.Agent.Monitoring;
 
 /// <summary>Converts the agent's status to the response that its member receives.</summary>
 static class BackupsResponseMapper

@@ -1,7 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Store.Agent.Format;
+using Store.Agent.Targets;
+using Store.Agent.Verification;
 
-namespace Store.Agent;
+namespace Store.Agent.Monitoring;
 
 /// <summary>
 /// Stores a cluster's last verification result with its backups, so that the interval survives restarts and failovers.

@@ -1,10 +1,13 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
+using Store.Agent.Catalog;
+using Store.Agent.Restore;
+using Store.Agent.Scratch;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
 using Store.State;
 
-namespace Store.Agent;
+namespace Store.Agent.Queries;
 
 /// <summary>Reads revisions from backups that the member has already compacted.</summary>
 /// <param name="content">Of the member's cluster alone.</param>

@@ -1,9 +1,12 @@
 using Google.Protobuf;
+using Store.Agent.Catalog;
+using Store.Agent.Restore;
+using Store.Agent.Scratch;
 using Store.Protocol.History;
 using Store.State;
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Queries;
 
 /// <summary>
 /// A key range restored from backups into scratch space, queryable like a member's history. Disposing of it deletes the

@@ -1,7 +1,11 @@
 using System.Security.Cryptography;
-using Store.Tls;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Scratch;
+using Store.Agent.Targets;
+using Store.Telemetry.Throttling;
 
-namespace Store.Agent;
+namespace Store.Agent.Restore;
 
 /// <summary>Brings the content of a backup into a file. Nothing is used before its checksum was compared.</summary>
 public sealed class BackupReader(IBackupTarget target, BackupKey? key)

@@ -1,4 +1,8 @@
-namespace Store.Agent;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Scratch;
+
+namespace Store.Agent.Restore;
 
 /// <summary>
 /// Finds an older state to restore when a backup is damaged. It reads the candidates, so that it never suggests another

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Store.Agent;
+namespace Store.Agent.Restore;
 
 /// <summary>Addresses of the Internet, and not of this machine, its network, or a cloud's inside (RFC 6890).</summary>
 public static class PublicAddress

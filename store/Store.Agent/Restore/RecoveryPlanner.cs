@@ -1,6 +1,8 @@
 using System.Globalization;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
 
-namespace Store.Agent;
+namespace Store.Agent.Restore;
 
 /// <summary>Selects the backups to restore, among all clusters at a location.</summary>
 public static class RecoveryPlanner

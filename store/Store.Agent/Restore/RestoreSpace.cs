@@ -1,6 +1,7 @@
+using Store.Agent.Scratch;
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Restore;
 
 /// <summary>Checks free space before a restore begins, so that it does not fail halfway on a full disk.</summary>
 public static class RestoreSpace

@@ -1,7 +1,9 @@
 using System.Net;
+using Store.Agent.Scratch;
+using Store.Agent.Targets;
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Restore;
 
 /// <summary>Brings a snapshot that lies elsewhere into a file.</summary>
 /// <param name="path">The file, which is made.</param>

@@ -1,7 +1,10 @@
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Scratch;
 using Store.State;
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Restore;
 
 /// <summary>The content of a chain of backups, unpacked and opened, as the backend of one revision. Dispose it, and the
 /// files are gone.</summary>

@@ -1,7 +1,8 @@
 using System.Net;
+using Store.Agent.Targets;
 using Store.Tls;
 
-namespace Store.Agent;
+namespace Store.Agent.Restore;
 
 /// <summary>How a file at a URL is reached.</summary>
 /// <param name="AuthorizationFile">With the value of that header; null for none.</param>

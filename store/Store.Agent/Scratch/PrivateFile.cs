@@ -1,6 +1,6 @@
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Scratch;
 
 /// <summary>Files and folders that hold what the store holds, in clear: nobody else on the machine reads them, whatever
 /// the process's umask says.</summary>

@@ -1,7 +1,8 @@
 using System.Globalization;
+using Store.Agent.Format;
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Scratch;
 
 /// <summary>
 /// Takes content while it is worked on: in memory if it is short, else on the disk. A delta every few seconds would

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Store.Agent;
+namespace Store.Agent.Scratch;
 
 /// <summary>The folder for unfinished work, and how many bytes may lie there together. What would take more is refused
 /// before it begins: beyond a volume's limit a kubelet ends the whole pod, and with it the member.</summary>

@@ -5,8 +5,11 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
+using Store.Agent.Loops;
+using Store.Agent.Monitoring;
+using Store.Agent.Scratch;
 
-namespace Store.Agent;
+namespace Store.Agent.Startup;
 
 /// <summary>
 /// The agent from its options to its end. Beside the loops it serves `/metrics`, `/status` (JSON, everything it knows

@@ -7,9 +7,12 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Store.Agent.Members;
+using Store.Agent.Monitoring;
+using Store.Agent.Targets;
 using Store.Tls;
 
-namespace Store.Agent;
+namespace Store.Agent.Startup;
 
 /// <summary>
 /// Where the agent may be told to do something, over mutual TLS: it shows the certificate that it shows its member, and

@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Store.Agent.Monitoring;
 
-namespace Store.Agent;
+namespace Store.Agent.Startup;
 
 /// <summary>
 /// `POST /full?after=ID`: take a full backup that is newer than the one of this id (nothing for none), and no more than

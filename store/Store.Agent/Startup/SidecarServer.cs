@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 
-namespace Store.Agent;
+namespace Store.Agent.Startup;
 
 /// <summary>Starts the HTTP server of a process that runs next to a member.</summary>
 public static class SidecarServer

@@ -3,7 +3,7 @@ using Azure.Core.Pipeline;
 using Azure.Storage;
 using Azure.Storage.Blobs;
 
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>
 /// Provides a container client with the current credentials. It rereads them for every request, so rotation needs no

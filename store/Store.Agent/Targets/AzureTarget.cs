@@ -3,7 +3,7 @@ using Azure;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
 
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>A container of Azure's blob service, or of a server that speaks like it. A manifest is put with
 /// If-None-Match, which the service keeps to the letter.</summary>

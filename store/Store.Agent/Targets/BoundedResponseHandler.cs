@@ -1,4 +1,4 @@
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>
 /// Limits what the storage SDKs receive. They buffer errors and listings of any size, and the AWS SDK follows redirects

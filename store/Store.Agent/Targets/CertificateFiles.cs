@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>
 /// Reads certificates and CAs. Callers read them for every handshake, since they are rotated while the agent runs.

@@ -1,6 +1,7 @@
+using Store.Agent.Scratch;
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>A folder, of a volume of its own or of a network file system. Objects are files, put in place by a
 /// rename.</summary>

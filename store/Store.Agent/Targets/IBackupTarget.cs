@@ -1,4 +1,4 @@
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <param name="Modified">By the clock of where it is stored.</param>
 public readonly record struct StoredObject(string Name, long Bytes, DateTimeOffset Modified);

@@ -1,4 +1,4 @@
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>Where backups are kept, and how it is reached.</summary>
 public abstract record LocationOptions

@@ -1,4 +1,4 @@
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>
 /// Collects the pages of an object listing. It is bounded in size and pages, and rejects names outside the requested

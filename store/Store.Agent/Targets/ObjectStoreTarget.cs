@@ -1,4 +1,4 @@
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>What S3 and Azure have in common: retries, size limits and paging. A subclass sends single
 /// requests.</summary>

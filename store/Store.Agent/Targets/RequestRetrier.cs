@@ -1,6 +1,6 @@
-using Store.Tls;
+using Store.Telemetry.Throttling;
 
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>
 /// Runs a storage request, including its response body, with a timeout, and retries transient failures a few times.

@@ -6,7 +6,7 @@ using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
 
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>
 /// A bucket of S3, or of a server that speaks like it.

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Store.Tls;
 
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>Creates HTTP handlers for a remote server, and explains connection failures to the user.</summary>
 /// <param name="endpoint">Null where nobody has named one.</param>

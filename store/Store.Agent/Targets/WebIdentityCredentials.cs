@@ -3,7 +3,7 @@ using Amazon.Runtime;
 using Amazon.SecurityToken;
 using Amazon.SecurityToken.Model;
 
-namespace Store.Agent;
+namespace Store.Agent.Targets;
 
 /// <summary>
 /// AWS credentials from the pod's ServiceAccount token (IRSA). The SDK's own provider needs reflection, which Native

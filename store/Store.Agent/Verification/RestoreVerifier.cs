@@ -1,8 +1,12 @@
 using System.Diagnostics;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Restore;
+using Store.Agent.Scratch;
 using Store.State;
 using Store.Storage;
 
-namespace Store.Agent;
+namespace Store.Agent.Verification;
 
 /// <summary>
 /// Restores the newest backup from the target into a temporary storage engine, opens it, and compares its hash with the

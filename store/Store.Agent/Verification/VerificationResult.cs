@@ -1,4 +1,4 @@
-namespace Store.Agent;
+namespace Store.Agent.Verification;
 
 /// <summary>The result of a restore verification.</summary>
 /// <param name="Problem">Null when it succeeded.</param>

@@ -1,4 +1,4 @@
-namespace Store.Agent;
+namespace Store.Agent.Verification;
 
 /// <summary>
 /// Decides whether a restore verification is due: one interval after the last one, or after the oldest backup if there

@@ -63,25 +63,10 @@ static partial class LibC
     [LibraryImport("libc", EntryPoint = "sysconf")]
     internal static partial long SystemValue(int name);
 
-    /// <summary>RLIMIT_NOFILE and RLIMIT_AS.</summary>
-    internal const int OpenFilesLimit = 7,
-        AddressSpaceLimit = 9;
-
-    /// <param name="limits">Receives the soft and the hard limit; <see cref="ulong.MaxValue"/> is unlimited.</param>
-    [LibraryImport("libc", EntryPoint = "getrlimit")]
-    internal static partial int GetLimit(int resource, Span<ulong> limits);
-
     internal const int AlreadyExists = 17;
 
     [LibraryImport("libc", EntryPoint = "link", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int Link(string path, string other);
-
-    /// <summary>S_IRWXG with S_IRWXO.</summary>
-    internal const int EverybodyElse = 0x3F;
-
-    /// <returns>The mask before.</returns>
-    [LibraryImport("libc", EntryPoint = "umask")]
-    internal static partial int Mask(int mask);
 
     /// <summary>PATH_MAX.</summary>
     internal const int PathBytesMax = 4096;

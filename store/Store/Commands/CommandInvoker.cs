@@ -3,12 +3,14 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Store.Agent;
+using Store.Config;
+using Store.Node.Bootstrap;
 using Store.Protocol;
-using Store.Server;
+using Store.Startup;
 using Store.State;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands;
 
 /// <summary>Parses and runs a command. Invalid input and expected failures print one line and exit with 1.</summary>
 static class CommandInvoker

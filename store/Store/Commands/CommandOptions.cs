@@ -2,9 +2,9 @@ using System.CommandLine;
 using System.CommandLine.Completions;
 using System.Globalization;
 using Store.Protocol;
-using Store.Server;
+using Store.Telemetry.Logging;
 
-namespace Store;
+namespace Store.Commands;
 
 /// <summary>Declares options, and reads their values in the syntax of the member's flags.</summary>
 /// <remarks>

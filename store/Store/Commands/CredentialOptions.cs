@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Store.Agent;
+using Store.Agent.Members;
 using Store.Protocol;
-using static Store.CommandOptions;
+using static Store.Commands.CommandOptions;
 
-namespace Store;
+namespace Store.Commands;
 
 /// <summary>The client credentials of long-running commands. All are files, so none appears in `ps`.</summary>
 static class CredentialOptions

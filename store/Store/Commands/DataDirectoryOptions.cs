@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands;
 
 /// <summary>Selects an existing data directory, with the same environment variables as the member.</summary>
 static class DataDirectoryOptions

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Store.Server;
+using Store.Config;
 
-namespace Store;
+namespace Store.Commands;
 
 /// <summary>Flags of the member as options of a command. The member's own parser validates their values.</summary>
 sealed class MemberFlagOptions(IReadOnlyList<Option> options)

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using Store.Agent;
+using Store.Agent.Targets;
 using Store.Protocol;
-using static Store.CommandOptions;
+using static Store.Commands.CommandOptions;
 
-namespace Store;
+namespace Store.Commands;
 
 /// <summary>The options for reaching a backup location in S3 or Azure Blob Storage.</summary>
 static class ObjectStoreOptions

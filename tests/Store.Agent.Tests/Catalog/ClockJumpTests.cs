@@ -1,3 +1,6 @@
+using Store.Agent.Backups;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
 using Xunit;
 using static Store.Agent.Tests.ManifestOf;
 

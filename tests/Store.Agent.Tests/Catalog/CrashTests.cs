@@ -1,4 +1,7 @@
 using System.Globalization;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Targets;
 using Xunit;
 
 namespace Store.Agent.Tests;

@@ -1,4 +1,8 @@
 using System.Text;
+using Store.Agent.Backups;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Restore;
 using Xunit;
 
 namespace Store.Agent.Tests;

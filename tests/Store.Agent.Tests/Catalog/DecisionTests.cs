@@ -1,3 +1,7 @@
+using Store.Agent.Backups;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Members;
 using Xunit;
 using static Store.Agent.Tests.ManifestOf;
 

@@ -2,6 +2,10 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using LocalCluster;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Scratch;
+using Store.Agent.Targets;
 using Xunit;
 
 namespace Store.Agent.Tests;

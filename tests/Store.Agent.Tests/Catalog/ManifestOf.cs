@@ -1,3 +1,5 @@
+using Store.Agent.Format;
+
 namespace Store.Agent.Tests;
 
 /// <summary>Manifests as short as a test needs them.</summary>

@@ -1,3 +1,5 @@
+using Store.Agent.Catalog;
+using Store.Agent.Format;
 using Xunit;
 using static Store.Agent.Tests.ManifestOf;
 

@@ -1,3 +1,6 @@
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Loops;
 using Xunit;
 using static Store.Agent.Tests.ManifestOf;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Store.Agent.Format;
 using Xunit;
 
 namespace Store.Agent.Tests;

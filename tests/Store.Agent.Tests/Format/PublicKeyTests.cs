@@ -2,6 +2,9 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Time.Testing;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Targets;
 using Xunit;
 
 namespace Store.Agent.Tests;

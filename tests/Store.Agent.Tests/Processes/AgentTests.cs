@@ -1,6 +1,9 @@
 using System.Globalization;
 using Google.Protobuf;
 using LocalCluster;
+using Store.Agent.Catalog;
+using Store.Agent.Restore;
+using Store.Agent.Targets;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

@@ -3,6 +3,8 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using LocalCluster;
 using Microsoft.AspNetCore.Http;
+using Store.Agent.Monitoring;
+using Store.Agent.Startup;
 using Xunit;
 
 namespace Store.Agent.Tests;

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using LocalCluster;
+using Store.Agent.Members;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
 using LocalCluster;
+using Store.Agent.Format;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

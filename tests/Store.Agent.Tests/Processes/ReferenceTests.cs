@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text.RegularExpressions;
 using LocalCluster;
+using Store.Agent.Monitoring;
 using Xunit;
 
 namespace Store.Agent.Tests;

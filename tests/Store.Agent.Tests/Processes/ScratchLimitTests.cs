@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using LocalCluster;
+using Store.Agent.Scratch;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

@@ -1,3 +1,6 @@
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Queries;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
 using Store.State.Tests;

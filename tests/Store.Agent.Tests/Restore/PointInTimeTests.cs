@@ -1,4 +1,6 @@
 using System.Security.Cryptography;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
 using Store.State;
 using Store.State.Tests;
 using Xunit;

@@ -1,6 +1,8 @@
 using System.Net;
 using LocalCluster;
 using Microsoft.AspNetCore.Http;
+using Store.Agent.Restore;
+using Store.Agent.Targets;
 using Xunit;
 
 namespace Store.Agent.Tests;

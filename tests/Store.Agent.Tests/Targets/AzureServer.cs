@@ -3,6 +3,7 @@ using Azure.Storage;
 using Azure.Storage.Blobs;
 using Azure.Storage.Sas;
 using LocalCluster;
+using Store.Agent.Targets;
 using Xunit;
 
 [assembly: AssemblyFixture(typeof(Store.Agent.Tests.Azurite))]

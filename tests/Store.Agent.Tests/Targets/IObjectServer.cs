@@ -1,3 +1,5 @@
+using Store.Agent.Targets;
+
 namespace Store.Agent.Tests;
 
 /// <summary>A real server of objects with a place of its own for one test.</summary>

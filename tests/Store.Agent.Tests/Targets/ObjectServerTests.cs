@@ -1,3 +1,5 @@
+using Store.Agent.Catalog;
+using Store.Agent.Targets;
 using Xunit;
 
 namespace Store.Agent.Tests;

@@ -1,5 +1,6 @@
 using Amazon.S3;
 using Amazon.S3.Model;
+using Store.Agent.Targets;
 using Xunit;
 
 namespace Store.Agent.Tests;

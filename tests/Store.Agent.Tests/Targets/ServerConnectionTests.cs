@@ -4,6 +4,8 @@ using LocalCluster;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Store.Agent.Restore;
+using Store.Agent.Targets;
 using Xunit;
 
 namespace Store.Agent.Tests;

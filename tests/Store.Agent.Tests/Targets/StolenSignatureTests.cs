@@ -1,3 +1,4 @@
+using Store.Agent.Targets;
 using Xunit;
 
 namespace Store.Agent.Tests;

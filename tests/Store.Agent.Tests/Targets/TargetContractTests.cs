@@ -1,5 +1,6 @@
 using System.Text;
 using LocalCluster;
+using Store.Agent.Targets;
 using Xunit;
 
 namespace Store.Agent.Tests;

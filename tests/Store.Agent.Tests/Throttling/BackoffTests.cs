@@ -1,4 +1,4 @@
-using Store.Tls;
+using Store.Telemetry.Throttling;
 using Xunit;
 
 namespace Store.Agent.Tests;

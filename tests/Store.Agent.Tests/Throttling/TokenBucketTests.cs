@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using Store.Tls;
+using Store.Telemetry.Throttling;
 using Xunit;
 
 namespace Store.Agent.Tests;

@@ -1,3 +1,4 @@
+using Store.Agent.Verification;
 using Xunit;
 
 namespace Store.Agent.Tests;

@@ -1,4 +1,8 @@
 using System.Text;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Monitoring;
+using Store.Agent.Verification;
 using Xunit;
 
 namespace Store.Agent.Tests;

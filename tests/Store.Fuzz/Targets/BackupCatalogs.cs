@@ -1,4 +1,7 @@
 using Store.Agent;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Targets;
 
 namespace Store.Fuzz;
 
@@ -104,7 +107,7 @@ sealed class BackupCatalogs : Parser
 
         string IBackupTarget.Location => "memory";
 
-        public Task<IReadOnlyList<Agent.StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken)
+        public Task<IReadOnlyList<Agent.Targets.StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken)
         {
             var listed = new ObjectListing("memory", root: "", asked: "");
             foreach (var (name, content) in Objects)

@@ -1,4 +1,5 @@
 using Store.Agent;
+using Store.Agent.Format;
 
 namespace Store.Fuzz;
 

@@ -1,4 +1,5 @@
-using Store.Server;
+using Store.Config;
+using Store.History.Cli;
 
 namespace Store.Fuzz;
 

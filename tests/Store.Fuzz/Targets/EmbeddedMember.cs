@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Store.Server;
+using Store.Config;
+using Store.Startup;
 
 namespace Store.Fuzz;
 

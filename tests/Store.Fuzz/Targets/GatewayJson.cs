@@ -2,7 +2,8 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using Google.Protobuf;
-using Store.Server;
+using Store.Rpc.Gateway;
+using Store.Rpc.Json;
 using Store.Server.Tests;
 
 namespace Store.Fuzz;

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using Store.Server;
+using Store.History.Kubernetes;
+using Store.History.KubernetesRestore;
 
 namespace Store.Fuzz;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
+using Store.Node.Peers;
 using Store.Protocol.Etcdserverpb;
-using Store.Server;
 
 namespace Store.Fuzz;
 

@@ -2,8 +2,8 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Node.Peers;
 using Store.Raft;
-using Store.Server;
 
 namespace Store.Fuzz;
 

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Net.Sockets;
 using Google.Protobuf;
-using Store.Server;
+using Store.Node.Peers;
 using Store.Server.Tests;
 
 namespace Store.Fuzz;

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.History.Cli;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;

@@ -3,8 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Store.Api.Methods;
 using Store.Protocol.Etcdserverpb;
-using Store.Server;
 
 namespace Store.Fuzz;
 

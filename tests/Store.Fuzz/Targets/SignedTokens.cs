@@ -1,5 +1,5 @@
 using System.Buffers.Text;
-using Store.Server;
+using Store.Api.Tokens;
 
 namespace Store.Fuzz;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
+using Store.Api.Methods;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Store.Rpc.Http;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,6 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Node.Configuration;
+using Store.Node.Peers;
+using Store.Node.Replication;
 using Store.Raft;
 using Store.State;
 using Xunit;

@@ -5,7 +5,9 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
-using Store.Tls;
+using Store.Rpc.Http;
+using Store.Rpc.Wire;
+using Store.Telemetry.Throttling;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -4,6 +4,8 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Time.Testing;
 using Store.Protocol.Etcdserverpb;
+using Store.Rpc.Gateway;
+using Store.Rpc.Json;
 using Xunit;
 
 namespace Store.Server.Tests;

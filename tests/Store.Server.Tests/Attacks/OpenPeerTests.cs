@@ -3,6 +3,8 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using LocalCluster;
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Node.Peers;
+using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 using Store.State;

@@ -3,6 +3,9 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Grpc.Net.Client;
 using LocalCluster;
+using Store.Net.Connections;
+using Store.Net.Listeners;
+using Store.Node.Memory;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

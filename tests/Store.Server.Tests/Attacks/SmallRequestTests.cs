@@ -8,7 +8,9 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using LocalCluster;
+using Store.Node.Memory;
 using Store.Protocol.Etcdserverpb;
+using Store.Rpc.Wire;
 using Xunit;
 
 namespace Store.Server.Tests;

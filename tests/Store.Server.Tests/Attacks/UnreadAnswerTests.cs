@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using LocalCluster;
+using Store.Net.Listeners;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

@@ -3,6 +3,8 @@ using System.Text.Json;
 using Grpc.Core;
 using LocalCluster;
 using Store.Protocol.Etcdserverpb;
+using Store.Rpc.Audit;
+using Store.Telemetry.Logging;
 using Xunit;
 using static Store.Server.Tests.GuardedStore;
 

@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using Store.Api.Tokens;
+using Store.Config;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 using Org.BouncyCastle.Crypto.Parameters;
+using Store.Api.Tokens;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,5 +1,6 @@
 using System.Text;
 using Grpc.Core;
+using Store.Api.Tokens;
 using Xunit;
 using static Store.Server.Tests.GuardedStore;
 

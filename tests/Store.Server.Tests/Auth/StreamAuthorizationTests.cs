@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Store.Rpc.Security;
 using Store.State;
 using Xunit;
 using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;

@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging;
+using Store.Config;
+using Store.Discovery;
 using Xunit;
 
 namespace Store.Server.Tests;

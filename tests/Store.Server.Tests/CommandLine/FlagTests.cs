@@ -1,4 +1,8 @@
 using Microsoft.Extensions.Logging;
+using Store.Config;
+using Store.Node.Bootstrap;
+using Store.Node.Configuration;
+using Store.Telemetry.Logging;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,3 +1,5 @@
+using Store.Config;
+using Store.Node.Memory;
 using Store.Protocol;
 using Xunit;
 

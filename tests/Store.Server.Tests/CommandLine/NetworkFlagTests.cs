@@ -2,6 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using LocalCluster;
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Config;
+using Store.Net.Dialing;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,3 +1,4 @@
+using Store.Node.Maintenance;
 using Store.State;
 using Xunit;
 

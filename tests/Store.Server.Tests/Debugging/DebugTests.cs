@@ -5,6 +5,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
+using Store.Rpc.SlowLog;
 using Xunit;
 
 namespace Store.Server.Tests;

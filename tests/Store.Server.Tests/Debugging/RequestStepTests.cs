@@ -3,8 +3,13 @@ using System.Diagnostics;
 using Google.Protobuf;
 using LocalCluster;
 using Microsoft.Extensions.Time.Testing;
+using Store.Api.Kv;
+using Store.Node.Clocks;
+using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.Rpc.FlowControl;
+using Store.Rpc.SlowLog;
 using Xunit;
 
 namespace Store.Server.Tests;

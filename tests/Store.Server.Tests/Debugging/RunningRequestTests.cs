@@ -1,3 +1,5 @@
+using Store.Rpc.FlowControl;
+using Store.Rpc.SlowLog;
 using Xunit;
 
 namespace Store.Server.Tests;

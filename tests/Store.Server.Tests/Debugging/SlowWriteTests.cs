@@ -6,6 +6,8 @@ using Google.Protobuf;
 using Grpc.Core;
 using LocalCluster;
 using Store.Protocol.Etcdserverpb;
+using Store.Rpc.SlowLog;
+using Store.Telemetry.Logging;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -2,6 +2,9 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
+using Store.Net.Listeners;
+using Store.Node.Memory;
+using Store.Rpc.FlowControl;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,3 +1,5 @@
+using Store.Node.Memory;
+using Store.Rpc.FlowControl;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,3 +1,4 @@
+using Store.Rpc.FlowControl;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.History.Kubernetes;
 using Store.Protocol.History;
 using Xunit;
 

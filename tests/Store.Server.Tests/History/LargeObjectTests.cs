@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Store.History.Kubernetes;
 using Store.Protocol.History;
 using Xunit;
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Node.Clocks;
 using Xunit;
 
 namespace Store.Server.Tests;

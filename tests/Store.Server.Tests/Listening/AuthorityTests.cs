@@ -4,6 +4,8 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using LocalCluster;
+using Store.Net.Http2;
+using Store.Net.Listeners;
 using Store.Tls;
 using Xunit;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using LocalCluster;
+using Store.Node.Memory;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -3,6 +3,8 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Store.Net.Connections;
+using Store.Net.Listeners;
 using Xunit;
 
 namespace Store.Server.Tests;

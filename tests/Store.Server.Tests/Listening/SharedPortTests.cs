@@ -12,6 +12,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
+using Store.Net.Connections;
+using Store.Net.Listeners;
+using Store.Node.Memory;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.Node.Replication;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Xunit;

@@ -1,5 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
+using Store.Startup;
+using Store.Telemetry.Logging;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using Store.Tls;
+using Store.Rpc.Calls;
+using Store.Rpc.Pipeline;
+using Store.Telemetry.Throttling;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using Store.Protocol;
+using Store.Telemetry.Logging;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,4 +1,6 @@
 using System.Text;
+using Store.Telemetry.Logging;
+using Store.Telemetry.Metrics;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -6,7 +6,9 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Store.Tls;
+using Store.Node.Peers;
+using Store.Telemetry.Logging;
+using Store.Telemetry.Throttling;
 using Xunit;
 
 namespace Store.Server.Tests;

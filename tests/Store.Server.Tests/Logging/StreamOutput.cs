@@ -1,3 +1,5 @@
+using Store.Telemetry.Logging;
+
 namespace Store.Server.Tests;
 
 sealed class StreamOutput(Stream stream) : LogOutput

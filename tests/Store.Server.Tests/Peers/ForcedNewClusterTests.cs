@@ -1,3 +1,4 @@
+using Store.Node.Bootstrap;
 using Store.Raft;
 using Xunit;
 

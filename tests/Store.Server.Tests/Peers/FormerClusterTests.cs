@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Store.Config;
+using Store.Node;
+using Store.Node.Bootstrap;
 using Store.State;
 using Store.Storage;
 using Xunit;

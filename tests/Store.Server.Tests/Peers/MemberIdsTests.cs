@@ -1,3 +1,4 @@
+using Store.Node.Bootstrap;
 using Xunit;
 
 namespace Store.Server.Tests;

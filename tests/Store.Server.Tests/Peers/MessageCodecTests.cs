@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Pipelines;
+using Store.Node.Peers;
 using Store.Raft;
 using Xunit;
 

@@ -2,8 +2,13 @@ using Google.Protobuf;
 using LocalCluster;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Config;
+using Store.Net.Certificates;
+using Store.Node;
+using Store.Node.Configuration;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.Startup;
 using Store.State;
 using Xunit;
 

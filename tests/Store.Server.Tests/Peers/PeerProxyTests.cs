@@ -3,6 +3,8 @@ using System.Net.Sockets;
 using Google.Protobuf;
 using LocalCluster;
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Net.Dialing;
+using Store.Node.Peers;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;

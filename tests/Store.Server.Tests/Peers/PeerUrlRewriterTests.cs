@@ -1,3 +1,4 @@
+using Store.Node.Peers;
 using Xunit;
 
 namespace Store.Server.Tests;

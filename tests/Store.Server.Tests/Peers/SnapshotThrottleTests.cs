@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using Store.Node.Snapshots;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,10 +1,17 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Config;
+using Store.Node;
+using Store.Node.Bootstrap;
+using Store.Node.Configuration;
+using Store.Node.Peers;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Rpc.FlowControl;
+using Store.Rpc.SlowLog;
 using Store.State;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;

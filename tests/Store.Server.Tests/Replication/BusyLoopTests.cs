@@ -1,6 +1,9 @@
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
+using Store.Node.Bootstrap;
+using Store.Node.Peers;
+using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 using Store.State;

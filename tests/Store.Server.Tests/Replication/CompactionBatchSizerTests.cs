@@ -1,3 +1,4 @@
+using Store.Node.Replication;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,3 +1,5 @@
+using Store.Node;
+using Store.Node.Configuration;
 using Store.State;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;

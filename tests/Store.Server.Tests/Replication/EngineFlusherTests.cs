@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.Node.Persistence;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;

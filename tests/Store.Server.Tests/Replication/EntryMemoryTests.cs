@@ -1,3 +1,4 @@
+using Store.Node.Memory;
 using Xunit;
 
 namespace Store.Server.Tests;

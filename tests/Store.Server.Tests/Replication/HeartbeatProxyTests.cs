@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using Store.Node.Replication;
 using Store.Raft;
 using Xunit;
 

@@ -1,4 +1,10 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Store.Config;
+using Store.Net.Dialing;
+using Store.Node.Bootstrap;
+using Store.Node.Peers;
+using Store.Node.Persistence;
+using Store.Node.Replication;
 using Store.State;
 using Store.Storage;
 

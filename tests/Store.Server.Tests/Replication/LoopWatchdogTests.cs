@@ -1,6 +1,9 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Store.Api.Health;
+using Store.Node.Clocks;
+using Store.Node.Replication;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 

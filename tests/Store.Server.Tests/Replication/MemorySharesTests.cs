@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.Node.Memory;
 using Store.Protocol.Etcdserverpb;
 using Store.State;
 using Xunit;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Store.Api.Health;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,3 +1,4 @@
+using Store.Node.Configuration;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,5 +1,8 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Store.Api.Methods;
+using Store.History;
+using Store.Rpc.Calls;
 
 namespace Store.Server.Tests;
 

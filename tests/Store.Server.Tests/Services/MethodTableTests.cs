@@ -7,6 +7,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using LocalCluster;
 using Store.Protocol.Etcdserverpb;
+using Store.Rpc.Calls;
 using Xunit;
 
 namespace Store.Server.Tests;

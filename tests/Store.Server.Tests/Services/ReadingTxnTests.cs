@@ -1,6 +1,11 @@
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
+using Store.Api.Kv;
+using Store.Node.Memory;
 using Store.Protocol.Etcdserverpb;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.Startup;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 

@@ -1,3 +1,4 @@
+using Store.Api.Maintenance;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

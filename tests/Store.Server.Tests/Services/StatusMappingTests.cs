@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Store.Rpc.Wire;
 using Store.State;
 using Xunit;
 

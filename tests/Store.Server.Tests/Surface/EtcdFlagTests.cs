@@ -1,3 +1,4 @@
+using Store.Config;
 using Xunit;
 
 namespace Store.Server.Tests;

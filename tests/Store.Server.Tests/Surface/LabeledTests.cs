@@ -1,3 +1,4 @@
+using Store.Telemetry.Metrics;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,5 +1,6 @@
 using System.Net;
 using LocalCluster;
+using Store.Net.Certificates;
 using Xunit;
 
 namespace Store.Server.Tests;

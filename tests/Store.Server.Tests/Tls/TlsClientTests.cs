@@ -6,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using LocalCluster;
+using Store.Net.Certificates;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

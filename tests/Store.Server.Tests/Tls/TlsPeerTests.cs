@@ -1,7 +1,11 @@
 using System.Text;
 using LocalCluster;
 using Microsoft.Extensions.Logging;
+using Store.Net.Certificates;
+using Store.Node.Bootstrap;
+using Store.Node.Configuration;
 using Store.State;
+using Store.Telemetry.Logging;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 

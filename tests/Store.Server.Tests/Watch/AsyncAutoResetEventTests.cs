@@ -1,3 +1,4 @@
+using Store.Api.Watches;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -2,8 +2,10 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Google.Protobuf;
+using Store.Api.Watches;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.Rpc.FlowControl;
 using Store.State;
 using Xunit;
 

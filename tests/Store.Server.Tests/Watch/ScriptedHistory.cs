@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.Api.Watches;
 using Store.Protocol.Mvccpb;
 using Store.State;
 

@@ -1,3 +1,4 @@
+using Store.Api.Watches;
 using Store.State;
 using Xunit;
 

@@ -1,6 +1,9 @@
 using System.IO.Pipelines;
 using Microsoft.Extensions.Time.Testing;
+using Store.Api.Watches;
+using Store.Node.Memory;
 using Store.Protocol.Etcdserverpb;
+using Store.Rpc.FlowControl;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,11 +1,16 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
-using Store.Agent;
+using Store.Agent.Backups;
+using Store.Agent.Catalog;
+using Store.Agent.Loops;
+using Store.Agent.Startup;
+using Store.Node.Versioning;
 using Store.Protocol;
-using Store.Server;
-using static Store.CommandOptions;
+using Store.Startup;
+using Store.Telemetry.Logging;
+using static Store.Commands.CommandOptions;
 
-namespace Store;
+namespace Store.Commands.Agent;
 
 /// <summary>`store agent`: runs the backup agent beside a member.</summary>
 static class AgentCommand

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Store;
+namespace Store.Commands.Completion;
 
 /// <summary>`store completion`: shell completion from the command tree.</summary>
 static class CompletionCommand

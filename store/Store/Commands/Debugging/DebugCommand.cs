@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Net.Sockets;
+using Store.Net.Listeners;
 using Store.Protocol;
-using Store.Server;
+using Store.Telemetry.Logging;
 
-namespace Store;
+namespace Store.Commands.Debugging;
 
 /// <summary>`store debug`: queries a running member over the Unix socket in its data directory.</summary>
 static class DebugCommand

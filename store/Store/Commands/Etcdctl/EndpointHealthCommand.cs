@@ -5,11 +5,13 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Store.Agent;
+using Store.Agent.Members;
+using Store.History.Connections;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
-using Store.Server;
+using Store.Telemetry.Logging;
 
-namespace Store;
+namespace Store.Commands.Etcdctl;
 
 /// <summary>`etcdctl endpoint health`, with the output of etcdctl 3.5. It reads a key from each endpoint, which needs
 /// a quorum, and then lists the alarms.</summary>

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
-using Store.Server;
+using Store.Node.Versioning;
 
-namespace Store;
+namespace Store.Commands.Etcdctl;
 
 /// <summary>The image links etcd, etcdctl and etcdutl to this program, which then acts as that one.</summary>
 static class EtcdPrograms

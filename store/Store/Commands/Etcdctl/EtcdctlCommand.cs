@@ -1,7 +1,9 @@
 using System.CommandLine;
-using static Store.CommandOptions;
+using Store.Commands.Snapshots;
+using Store.History.Connections;
+using static Store.Commands.CommandOptions;
 
-namespace Store;
+namespace Store.Commands.Etcdctl;
 
 /// <summary>
 /// The subset of etcdctl that runs inside a member's container, whose image has no other program: `endpoint health` and

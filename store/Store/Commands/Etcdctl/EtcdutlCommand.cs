@@ -1,6 +1,7 @@
 using System.CommandLine;
+using Store.Commands.Snapshots;
 
-namespace Store;
+namespace Store.Commands.Etcdctl;
 
 /// <summary>`etcdutl snapshot` and `etcdutl version`. Since etcd 3.6, only etcdutl restores snapshots.</summary>
 static class EtcdutlCommand

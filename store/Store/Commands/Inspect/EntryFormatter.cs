@@ -5,7 +5,7 @@ using Store.Raft;
 using Store.State;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store;
+namespace Store.Commands.Inspect;
 
 /// <summary>Describes a log entry by its operation and key. It never prints a value or a password.</summary>
 static class EntryFormatter

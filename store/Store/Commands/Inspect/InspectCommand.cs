@@ -1,11 +1,10 @@
 using System.CommandLine;
 using Store.Protocol;
 using Store.Raft;
-using Store.Server;
 using Store.State;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Inspect;
 
 /// <summary>`store inspect`: reports the contents of a data directory, without changing it.</summary>
 static class InspectCommand

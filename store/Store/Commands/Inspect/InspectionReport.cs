@@ -2,7 +2,7 @@ using System.Globalization;
 using Store.State;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Inspect;
 
 /// <summary>The text of `store inspect`: a word on the left for each part, lines on the right.</summary>
 sealed class InspectionReport(TextWriter output)

@@ -2,10 +2,9 @@ using Google.Protobuf;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
-using Store.Server;
 using Store.State;
 
-namespace Store;
+namespace Store.Commands.Inspect;
 
 /// <param name="Prefix">With its last slash; of Kubernetes "/registry/pods/".</param>
 /// <param name="Bytes">Of keys and their newest values.</param>

@@ -1,10 +1,10 @@
 using System.Globalization;
+using Store.Node.Bootstrap;
 using Store.Raft;
-using Store.Server;
 using Store.State;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Inspect;
 
 /// <summary>Predicts what a member would do if it started on a directory now, by the rules of a real start.</summary>
 static class StartupPrediction

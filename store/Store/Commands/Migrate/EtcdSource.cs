@@ -3,10 +3,12 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Store.Agent;
+using Store.Agent.Members;
+using Store.Agent.Scratch;
 using Store.Protocol.Etcdserverpb;
 using static Store.Protocol.Etcdserverpb.Maintenance;
 
-namespace Store;
+namespace Store.Commands.Migrate;
 
 /// <summary>The client of the etcd that is migrated. After its first response, transient failures are retried without
 /// limit, on one member after the other.</summary>

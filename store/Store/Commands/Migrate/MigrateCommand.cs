@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
-using Store.Agent;
+using Store.Agent.Members;
 using Store.Protocol;
-using Store.Server;
-using static Store.CommandOptions;
+using Store.Startup;
+using static Store.Commands.CommandOptions;
 
-namespace Store;
+namespace Store.Commands.Migrate;
 
 /// <summary>`store migrate`: the options and signals of a <see cref="Migration"/>.</summary>
 static class MigrateCommand

@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
-using Store.Server;
+using Store.Config;
+using Store.Node.Bootstrap;
 using Store.State;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Migrate;
 
 /// <summary>
 /// Migrates a running etcd to the first member of a new cluster:

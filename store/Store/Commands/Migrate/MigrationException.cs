@@ -1,11 +1,11 @@
 using System.Security.Authentication;
 using Grpc.Core;
 using Store.Agent;
-using Store.Server;
+using Store.Node.Bootstrap;
 using Store.State;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Migrate;
 
 /// <summary>Why a migration cannot proceed. `/status` reports the name as its reason.</summary>
 enum MigrationFailure

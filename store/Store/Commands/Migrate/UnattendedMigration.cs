@@ -5,10 +5,12 @@ using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Store.Agent;
-using Store.Server;
+using Store.Agent.Startup;
+using Store.Config;
+using Store.Node.Bootstrap;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Migrate;
 
 /// <summary>
 /// A <see cref="Migration"/> without a terminal, as in the operator's pods. It reports progress and failures at
@@ -41,7 +43,7 @@ sealed class UnattendedMigration(
             log($"{member.DataDirectory} holds this member already");
             return;
         }
-        await using var server = await Agent.SidecarServer.ListenPlaintextAsync(
+        await using var server = await SidecarServer.ListenPlaintextAsync(
             "listen-status-urls",
             listen,
             application => application.Run(ServeStatusAsync)

@@ -5,7 +5,7 @@ using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
 
-namespace Store;
+namespace Store.Commands.Migrate;
 
 /// <summary>
 /// Applies etcd's watch events to a copy, one transaction per revision. Revisions and versions therefore match, and

@@ -1,7 +1,7 @@
 using Store.State;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Recover;
 
 /// <summary>A member's state on disk, to which its log can be applied in memory: nothing on the disk changes.</summary>
 /// <remarks>What is scanned is the disk's: the state machine scans when it is opened, before anything is

@@ -1,10 +1,11 @@
 using System.CommandLine;
+using Store.Config;
+using Store.Node.Bootstrap;
 using Store.Protocol;
 using Store.Raft;
-using Store.Server;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Recover;
 
 /// <summary>
 /// `store recover`: recovers from permanent quorum loss with one member's data directory. After a confirmation it does

@@ -3,7 +3,7 @@ using Store.Raft;
 using Store.State;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Recover;
 
 /// <summary>A data directory that could become the only member, with its whole log applied.</summary>
 /// <param name="LastTerm">Of the newest entry in the log; <paramref name="Term"/> may be later.</param>

@@ -1,6 +1,7 @@
 using System.Globalization;
+using Store.Commands.Inspect;
 
-namespace Store;
+namespace Store.Commands.Recover;
 
 /// <summary>The output of `store recover`.</summary>
 static class RecoveryReport

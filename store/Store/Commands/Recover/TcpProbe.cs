@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Store;
+namespace Store.Commands.Recover;
 
 /// <summary>Checks whether a URL accepts TCP connections.</summary>
 static class TcpProbe

@@ -1,12 +1,13 @@
 using System.CommandLine;
+using Store.Config;
+using Store.Node.Bootstrap;
 using Store.Protocol;
 using Store.Raft;
-using Store.Server;
 using Store.State;
 using Store.Storage;
-using static Store.CommandOptions;
+using static Store.Commands.CommandOptions;
 
-namespace Store;
+namespace Store.Commands.Salvage;
 
 /// <summary>
 /// `store salvage`: recovers what is intact in a damaged data directory into a new single-member cluster.

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Store.State;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Salvage;
 
 /// <summary>The complete report of `store salvage` as JSON. The repair guide describes the fields.</summary>
 static class SalvageJson

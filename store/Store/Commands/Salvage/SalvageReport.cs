@@ -1,9 +1,10 @@
 using System.Text;
 using Google.Protobuf;
+using Store.Commands.Inspect;
 using Store.State;
 using Store.Storage;
 
-namespace Store;
+namespace Store.Commands.Salvage;
 
 /// <summary>The outcome of `store salvage`, and its text form.</summary>
 /// <param name="Identity">Of the new member.</param>

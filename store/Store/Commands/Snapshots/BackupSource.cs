@@ -1,11 +1,16 @@
 using System.CommandLine;
 using System.Globalization;
 using Store.Agent;
+using Store.Agent.Catalog;
+using Store.Agent.Format;
+using Store.Agent.Restore;
+using Store.Agent.Scratch;
+using Store.Agent.Targets;
 using Store.Protocol;
 using Store.State;
-using static Store.CommandOptions;
+using static Store.Commands.CommandOptions;
 
-namespace Store;
+namespace Store.Commands.Snapshots;
 
 /// <summary>The part of `store snapshot restore` that takes backups of the agent instead of a file.</summary>
 sealed class BackupSource(ParseResult parsed, LocationOptions location, RecoveryTarget target)

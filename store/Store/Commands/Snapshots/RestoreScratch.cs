@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Store.Agent;
+using Store.Agent.Scratch;
 
-namespace Store;
+namespace Store.Commands.Snapshots;
 
 /// <summary>Where a restore puts what it unpacks or brings here: a folder of its own, on the disk that has to take the
 /// restored state, too. What lies beside it belongs to others.</summary>

@@ -1,13 +1,13 @@
 using System.CommandLine;
 using System.CommandLine.Help;
-using Store.Agent;
+using Store.Agent.Catalog;
+using Store.Node.Bootstrap;
 using Store.Protocol;
-using Store.Server;
 using Store.State;
 using Store.Storage;
-using static Store.CommandOptions;
+using static Store.Commands.CommandOptions;
 
-namespace Store;
+namespace Store.Commands.Snapshots;
 
 /// <summary>`store snapshot status|restore`: etcdutl's commands, with its flags and output formats. `restore` also
 /// reads the agent's backups.</summary>

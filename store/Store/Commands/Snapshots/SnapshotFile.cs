@@ -1,10 +1,11 @@
 using System.CommandLine;
-using Store.Agent;
+using Store.Agent.Restore;
+using Store.Agent.Targets;
 using Store.Protocol;
 using Store.Storage;
-using static Store.CommandOptions;
+using static Store.Commands.CommandOptions;
 
-namespace Store;
+namespace Store.Commands.Snapshots;
 
 /// <summary>The snapshot that a restore begins with: a file here, or one that is brought here from a URL or a
 /// bucket.</summary>

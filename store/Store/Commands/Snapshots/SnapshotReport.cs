@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Store.Agent;
-using Store.Server;
+using Store.Agent.Catalog;
 using Store.State;
 using Store.Storage;
+using Store.Telemetry.Logging;
 
-namespace Store;
+namespace Store.Commands.Snapshots;
 
 /// <summary>The output of `store snapshot`, in etcdutl's formats.</summary>
 static class SnapshotReport

@@ -1,0 +1,99 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Store.Api.Auth;
+using Store.Node.Configuration;
+using Store.Node.Replication;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.Raft;
+using Store.Rpc.Calls;
+using Store.State;
+
+namespace Store.Api.Clusters;
+
+/// <summary>etcdserverpb.Cluster. The replica decides which membership changes are allowed.</summary>
+public sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityCheck peers)
+{
+    public async ValueTask<RpcResult> ListAsync(MemberListRequest request, RpcCall call)
+    {
+        if (request.Linearizable && await loop.ReadIndexAsync(call) is not StoreError.None and var error)
+            return error;
+        return RpcResult.Of(new MemberListResponse { Header = Header(), Members = { Members } });
+    }
+
+    public async ValueTask<RpcResult> AddAsync(MemberAddRequest request, RpcCall call)
+    {
+        if (peers.WhyNotJoined is { } why)
+            return RpcResult.Unknown("the member is not added while authentication is on: " + why);
+        var member = new Member
+        {
+            ID = NewId(loop.View.Cluster).Value,
+            IsLearner = request.IsLearner,
+            PeerURLs = { MemberUrls.Normalize(request.PeerURLs) },
+        };
+        var kind = request.IsLearner ? ConfigChangeKind.AddLearner : ConfigChangeKind.AddVoter;
+        return await ChangeAsync(kind, member, call, () => new MemberAddResponse
+            {
+                Header = Header(),
+                Member = member,
+                Members = { Members },
+            });
+    }
+
+    public ValueTask<RpcResult> RemoveAsync(MemberRemoveRequest request, RpcCall call) =>
+        ChangeAsync(ConfigChangeKind.Remove, new() { ID = request.ID }, call, () =>
+            new MemberRemoveResponse { Header = Header(), Members = { Members } }
+        );
+
+    public async ValueTask<RpcResult> UpdateAsync(MemberUpdateRequest request, RpcCall call)
+    {
+        if (!MemberUrls.AreValid(request.PeerURLs))
+            return StoreError.MemberBadUrls;
+        if (!loop.View.Cluster.Members.TryGetValue(new(request.ID), out var old))
+            return StoreError.MemberNotFound;
+        // Everything but the addresses stays: an update that forgot IsLearner would make the learner a voter.
+        var member = MemberResponses.Of(old);
+        member.PeerURLs.Clear();
+        member.PeerURLs.Add(MemberUrls.Normalize(request.PeerURLs));
+        return await ChangeAsync(ConfigChangeKind.Update, member, call, () =>
+            new MemberUpdateResponse { Header = Header(), Members = { Members } }
+        );
+    }
+
+    public async ValueTask<RpcResult> PromoteAsync(MemberPromoteRequest request, RpcCall call)
+    {
+        var result = await ChangeAsync(ConfigChangeKind.Promote, new() { ID = request.ID }, call, () =>
+            new MemberPromoteResponse { Header = Header(), Members = { Members } }
+        );
+        if (result.Failed)
+            ClusterMetrics.LearnerPromotionFailures.Of(("Reason", result.Status.Detail)).Add();
+        else
+            ClusterMetrics.LearnerPromotions.Add();
+        return result;
+    }
+
+    async ValueTask<RpcResult> ChangeAsync(ConfigChangeKind kind, Member member, RpcCall call, Func<IMessage> respond)
+    {
+        var reply = await loop.ChangeMembershipAsync(kind, new MemberChange { Member = member }, call.Aborted);
+        var error = reply.Error != StoreError.None ? reply.Error : reply.Result?.Error ?? StoreError.None;
+        return error == StoreError.None ? RpcResult.Of(respond()) : error;
+    }
+
+    /// <summary>Without a revision, as etcd leaves it.</summary>
+    ResponseHeader Header() => identity.Header(default, loop.Status);
+
+    IEnumerable<Member> Members => MemberResponses.All(loop.View.Cluster);
+
+    /// <summary>Any number that no member has or had.</summary>
+    static NodeId NewId(ClusterView cluster)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        while (true)
+        {
+            RandomNumberGenerator.Fill(bytes);
+            var id = new NodeId(BitConverter.ToUInt64(bytes));
+            if (!id.IsNone && !cluster.Members.ContainsKey(id) && !cluster.Removed.Contains(id))
+                return id;
+        }
+    }
+}

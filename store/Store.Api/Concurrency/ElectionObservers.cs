@@ -1,0 +1,102 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Store.Api.Watches;
+using Store.Node.Replication;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Mvccpb;
+using Store.Protocol.V3electionpb;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.State;
+
+namespace Store.Api.Concurrency;
+
+/// <summary>The stream of the Election service: the leader now, whatever it proclaims, and whoever comes after
+/// it.</summary>
+public sealed class ElectionObservers(LockQueue queue, INode loop, MemberIdentity identity, FlowController flow)
+{
+    public async Task ObserveAsync(LeaderRequest request, IServerStreamWriter<LeaderResponse> responses, RpcCall call)
+    {
+        while (true)
+        {
+            using var watch = await SendLeaderAsync(request.Name, call);
+            // Null means that the events were compacted: read the queue again.
+            if (watch is not null)
+                await FollowAsync(watch, call);
+        }
+    }
+
+    /// <summary>Sends the current leader, or waits for the next one. Its value is released afterwards, because it may
+    /// be large and the stream may be idle for days.</summary>
+    /// <returns>The later changes of the leader's key.</returns>
+    async Task<InternalWatch?> SendLeaderAsync(ByteString name, RpcCall call)
+    {
+        long seen;
+        var found = await queue.FirstAsync(name, call);
+        try
+        {
+            if (found.Message is not TxnResponse response)
+                throw new RpcException(found.AsUnknown().Status);
+            seen = response.Header.Revision;
+            if (response.Responses[0].ResponseRange.Kvs is [var first])
+                return await SendAndWatchAsync(first, seen, call);
+        }
+        finally
+        {
+            found.Release();
+        }
+        if (await NextAsync(name, seen + 1, call.Aborted) is not { } put)
+            return null;
+        using var held = await ReserveAsync(put, call);
+        return await SendAndWatchAsync(KeyValue.Parser.ParseFrom(put.KeyValue.Span), seen, call);
+    }
+
+    async Task<InternalWatch> SendAndWatchAsync(KeyValue leader, long seen, RpcCall call)
+    {
+        seen = Math.Max(seen, leader.ModRevision);
+        await SendAsync(leader, seen, call);
+        return queue.WatchKey(leader.Key, seen + 1);
+    }
+
+    /// <summary>Waits for the first candidate in an empty queue.</summary>
+    async Task<StoredEvent?> NextAsync(ByteString name, long start, CancellationToken cancellationToken)
+    {
+        using var watch = queue.WatchQueue(name, start);
+        while (await watch.NextAsync(cancellationToken) is { } events)
+        {
+            if (events.FirstOrDefault(e => !e.IsDelete) is { } put)
+                return put;
+        }
+
+        return null;
+    }
+
+    /// <summary>Sends the values that the leader proclaims, until its key is deleted.</summary>
+    async Task FollowAsync(InternalWatch watch, RpcCall call)
+    {
+        while (await watch.NextAsync(call.Aborted) is { } events)
+        {
+            foreach (var change in events)
+            {
+                if (change.IsDelete)
+                    return;
+                using var held = await ReserveAsync(change, call);
+                var proclaimed = KeyValue.Parser.ParseFrom(change.KeyValue.Span);
+                await SendAsync(proclaimed, proclaimed.ModRevision, call);
+            }
+        }
+    }
+
+    /// <summary>A large value is in memory twice: as the message, and in the response buffer.</summary>
+    ValueTask<FairLimiter.Permit> ReserveAsync(StoredEvent change, RpcCall call) =>
+        change.KeyValue.Length <= WatchOutput.SmallEventBytes
+            ? default
+            : call.AcquireAsync(flow.Bytes.Events, 2L * change.KeyValue.Length);
+
+    Task SendAsync(KeyValue leader, long revision, RpcCall call)
+    {
+        call.Stream!.ThrowIfRevoked();
+        var response = new LeaderResponse { Header = identity.Header(new(revision), loop.Status), Kv = leader };
+        return flow.SendTimeout.SendAsync(call.Stream.WriteAsync(response, call.Aborted));
+    }
+}

@@ -1,0 +1,46 @@
+using Google.Protobuf;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.V3lockpb;
+using Store.Rpc.Calls;
+
+namespace Store.Api.Concurrency;
+
+/// <summary>v3lockpb.Lock. A lock is held while its key exists, so at most as long as its lease. Holders that act
+/// outside the store need the key's create revision as a fencing token.</summary>
+public sealed class LockService(LockQueue queue)
+{
+    public ValueTask<RpcResult> LockAsync(LockRequest request, RpcCall call) =>
+        queue.WithLeaseAsync(request.Lease, call, lease => LockAsync(request.Name, lease, call));
+
+    public async ValueTask<RpcResult> UnlockAsync(UnlockRequest request, RpcCall call)
+    {
+        var result = await queue.RunAsync(new() { Success = { LockQueue.Delete(request.Key) } }, call);
+        return result.Message is TxnResponse deleted
+            ? RpcResult.Of(new UnlockResponse { Header = deleted.Header })
+            : result;
+    }
+
+    async ValueTask<RpcResult> LockAsync(ByteString name, long lease, RpcCall call)
+    {
+        var key = LockQueue.Key(name, lease);
+        var result = await queue.EnqueueAsync(key, ByteString.Empty, lease, call, LockQueue.First(name));
+        if (result.Message is not TxnResponse enqueued)
+            return result;
+        var revision = LockQueue.CreateRevision(enqueued);
+        if (enqueued.Responses[1].ResponseRange.Kvs is not [var first] || first.CreateRevision == revision)
+            return RpcResult.Of(new LockResponse { Header = enqueued.Header, Key = key });
+        ResponseHeader? header = null;
+        try
+        {
+            result = await queue.WaitAsync(name, key, revision, "mutex: session is expired", call);
+            header = result.Message as ResponseHeader;
+            return header is null ? result : RpcResult.Of(new LockResponse { Header = header, Key = key });
+        }
+        finally
+        {
+            // A client that has stopped waiting must not block the clients behind it.
+            if (header is null)
+                await queue.DequeueAsync(key, revision, call);
+        }
+    }
+}

@@ -1,0 +1,111 @@
+using System.IO.Pipelines;
+using Google.Protobuf;
+using Store.Node.Replication;
+using Store.Raft;
+using Store.Rpc.FlowControl;
+using Store.State;
+
+namespace Store.Api.Kv;
+
+/// <summary>Encodes a RangeResponse without protobuf objects. Rows are stored in their wire format, so they are copied
+/// once, from the engine's memory into the response buffer.</summary>
+readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftStatus raft, bool more, long count)
+{
+    // The field numbers and wire types of RangeResponse and ResponseHeader.
+    const byte HeaderTag = 1 << 3 | 2,
+        RowTag = 2 << 3 | 2,
+        MoreTag = 3 << 3,
+        CountTag = 4 << 3;
+    const byte ClusterTag = 1 << 3,
+        MemberTag = 2 << 3,
+        RevisionTag = 3 << 3,
+        TermTag = 4 << 3,
+        LeaderTag = 5 << 3;
+
+    /// <summary>The size of an HTTP/2 frame.</summary>
+    const int SpanBytes = 16 << 10;
+
+    /// <summary>The size of all fields except the rows.</summary>
+    public int EnvelopeBytes => 2 + HeaderBytes + TailBytes;
+
+    int HeaderBytes =>
+        FieldSize(identity.ClusterId)
+        + FieldSize(identity.MemberId.Value)
+        + FieldSize((ulong)revision.Value)
+        + FieldSize(raft.Term.Value)
+        + FieldSize(raft.Leader.Value);
+
+    int TailBytes => (more ? 2 : 0) + FieldSize((ulong)count);
+
+    public static int RowBytes(int length) => 1 + CodedOutputStream.ComputeLengthSize(length) + length;
+
+    /// <summary>Writes the rows, and waits for the client whenever a piece is buffered.</summary>
+    /// <returns>False if the client has gone.</returns>
+    public static async ValueTask<bool> WriteRowsAsync(
+        PipeWriter writer,
+        IReadOnlyList<ReadOnlyMemory<byte>> rows,
+        SendTimeout timeout,
+        int pieceBytes,
+        CancellationToken cancellationToken = default
+    )
+    {
+        for (var next = 0; next < rows.Count; )
+        {
+            next = WriteBatch(writer, rows, next);
+            if (writer.UnflushedBytes >= pieceBytes && !await timeout.FlushAsync(writer, cancellationToken))
+                return false;
+        }
+        return true;
+    }
+
+    public void WriteHeader(PipeWriter writer)
+    {
+        // Five varints take less than 128 bytes, so their length takes one.
+        var length = HeaderBytes;
+        var span = writer.GetSpan(2 + length);
+        (span[0], span[1]) = (HeaderTag, (byte)length);
+        var at = 2 + WriteField(span[2..], ClusterTag, identity.ClusterId);
+        at += WriteField(span[at..], MemberTag, identity.MemberId.Value);
+        at += WriteField(span[at..], RevisionTag, (ulong)revision.Value);
+        at += WriteField(span[at..], TermTag, raft.Term.Value);
+        writer.Advance(at + WriteField(span[at..], LeaderTag, raft.Leader.Value));
+    }
+
+    public void WriteTail(PipeWriter writer)
+    {
+        var span = writer.GetSpan(TailBytes);
+        var at = WriteField(span, MoreTag, more ? 1UL : 0);
+        writer.Advance(at + WriteField(span[at..], CountTag, (ulong)count));
+    }
+
+    /// <summary>Writes at least one row into a single span, because getting a span costs more than copying a
+    /// row.</summary>
+    /// <returns>The index of the first row that remains.</returns>
+    static int WriteBatch(PipeWriter writer, IReadOnlyList<ReadOnlyMemory<byte>> rows, int next)
+    {
+        var (end, bytes) = (next + 1, RowBytes(rows[next].Length));
+        while (end < rows.Count && bytes + RowBytes(rows[end].Length) <= SpanBytes)
+            bytes += RowBytes(rows[end++].Length);
+        for (var span = writer.GetSpan(bytes); next < end; next++)
+        {
+            var row = rows[next].Span;
+            span[0] = RowTag;
+            span = span[(1 + Varint.Write(span[1..], (ulong)row.Length))..];
+            row.CopyTo(span);
+            span = span[row.Length..];
+        }
+        writer.Advance(bytes);
+        return end;
+    }
+
+    /// <summary>proto3 omits a field whose value is zero.</summary>
+    static int WriteField(Span<byte> span, byte tag, ulong value)
+    {
+        if (value == 0)
+            return 0;
+        span[0] = tag;
+        return 1 + Varint.Write(span[1..], value);
+    }
+
+    static int FieldSize(ulong value) => value == 0 ? 0 : 1 + CodedOutputStream.ComputeUInt64Size(value);
+}

@@ -1,0 +1,92 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using Grpc.Core;
+using Store.Node.Replication;
+using Store.Protocol.Etcdserverpb;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.Rpc.Wire;
+using Store.State;
+
+namespace Store.Api.Kv;
+
+/// <summary>KV.RangeStream: sends a range in chunks, and reads each when the client has taken the previous
+/// one.</summary>
+public sealed class RangeStreamService(INode loop, MemberIdentity identity, ApiOptions options, FlowController flow)
+{
+    /// <summary>Of the only field of RangeStreamResponse: its number and wire type, and the length.</summary>
+    const int WrapperBytesMax = 1 + 10;
+    const byte ResponseTag = 1 << 3 | 2;
+
+    public async Task RangeStreamAsync(
+        RangeRequest request,
+        IServerStreamWriter<RangeStreamResponse> responseStream,
+        RpcCall call
+    )
+    {
+        KvMetrics.Ranges.Add();
+        if (!request.Serializable && await loop.ReadIndexAsync(call) is not StoreError.None and var error)
+            throw StatusMapping.ToException(error);
+        // A chunk, its rows in the connection's buffer, and what is known of those that were sorted.
+        using var held = await call.AcquireAsync(
+            flow.Bytes.Responses,
+            4L * options.RequestBytesMax + StreamedRange.FoundBytes(request, loop.View.KeyCount)
+        );
+        using var view = flow.PinnedViews.Pin(loop, call.Http);
+        call.Stream!.ThrowIfRevoked();
+        await SendAsync(view, request, call.Http.Response.BodyWriter, call.Aborted);
+    }
+
+    async Task SendAsync(PinnedView view, RangeRequest request, PipeWriter writer, CancellationToken cancellationToken)
+    {
+        if (
+            RangeChunks.Begin(view, request, options.RequestBytesMax, flow.Bytes.Responses.Budget, out var chunks)
+            is not StoreError.None
+                and var error
+        )
+            throw StatusMapping.ToException(error);
+        while (chunks!.Next() is { } chunk)
+        {
+            if (!await SendAsync(chunk, view.View.Revision, writer, cancellationToken))
+                return;
+        }
+    }
+
+    /// <summary>False when the client is gone.</summary>
+    async ValueTask<bool> SendAsync(
+        RangeChunk chunk,
+        Revision revision,
+        PipeWriter writer,
+        CancellationToken cancellationToken
+    )
+    {
+        // Only the last chunk has the header and the count.
+        RangeEncoder? envelope = chunk.IsLast ? new(identity, revision, loop.Status, chunk.More, chunk.Count) : null;
+        var size = chunk.KeyValueBytes + (envelope?.EnvelopeBytes ?? 0);
+        WriteStart(writer, size);
+        envelope?.WriteHeader(writer);
+        if (
+            !await RangeEncoder.WriteRowsAsync(
+                writer,
+                chunk.KeyValues,
+                flow.SendTimeout,
+                EncodedResponse.FlushBytes,
+                cancellationToken
+            )
+        )
+            return false;
+        envelope?.WriteTail(writer);
+        TrafficMetrics.SentBytes.Add(GrpcFrame.PrefixBytes + size);
+        return await flow.SendTimeout.FlushAsync(writer, cancellationToken);
+    }
+
+    /// <summary>gRPC's prefix and the field that holds the RangeResponse.</summary>
+    static void WriteStart(PipeWriter writer, long responseBytes)
+    {
+        Span<byte> wrapper = stackalloc byte[WrapperBytesMax];
+        wrapper[0] = ResponseTag;
+        wrapper = wrapper[..(1 + Varint.Write(wrapper[1..], (ulong)responseBytes))];
+        GrpcFrame.WritePrefix(writer, wrapper.Length + responseBytes);
+        writer.Write(wrapper);
+    }
+}

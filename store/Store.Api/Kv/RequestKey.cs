@@ -1,0 +1,62 @@
+using System.Text;
+using Store.State;
+
+namespace Store.Api.Kv;
+
+/// <summary>Finds the key in the first bytes of an encoded request of etcdserverpb.KV.</summary>
+static class RequestKey
+{
+    const int LengthDelimited = 2;
+
+    /// <summary>For Range, Put and DeleteRange. A truncated key ends with "...".</summary>
+    public static string OfFirstField(ReadOnlySpan<byte> request) => Text(Field(request, 1));
+
+    /// <summary>Of the first comparison, or else of the first operation.</summary>
+    public static string OfTxn(ReadOnlySpan<byte> txn)
+    {
+        const int Compare = 1,
+            Success = 2,
+            Failure = 3,
+            ComparedKey = 3,
+            NestedTxn = 4;
+        if (Field(txn, Compare).Bytes is { IsEmpty: false } compare)
+            return Text(Field(compare.Span, ComparedKey));
+        var operation = Field(txn, Success).Bytes;
+        if (operation.IsEmpty)
+            operation = Field(txn, Failure).Bytes;
+        // Which operation it is tells the field that it stands in. The key is the first field of each.
+        for (var kind = 1; kind < NestedTxn; kind++)
+        {
+            if (Field(operation.Span, kind).Bytes is { IsEmpty: false } request)
+                return Text(Field(request.Span, 1));
+        }
+        return Field(operation.Span, NestedTxn).Bytes is { IsEmpty: false } nested ? OfTxn(nested.Span) : "";
+    }
+
+    static string Text((ReadOnlyMemory<byte> Bytes, bool IsWhole) key) =>
+        key.Bytes.IsEmpty ? "" : Printable(key.Bytes.Span) + (key.IsWhole ? "" : "...");
+
+    static string Printable(ReadOnlySpan<byte> key)
+    {
+        var text = new StringBuilder();
+        foreach (var b in key)
+            _ = b is >= (byte)' ' and <= (byte)'~' ? text.Append((char)b) : text.Append($"\\x{b:x2}");
+        return text.ToString();
+    }
+
+    static (ReadOnlyMemory<byte> Bytes, bool IsWhole) Field(ReadOnlySpan<byte> message, int wanted)
+    {
+        while (Varint.TryRead(ref message, out var tag))
+        {
+            if (!Varint.TryRead(ref message, out var value))
+                break;
+            if ((tag & 7) != LengthDelimited)
+                continue;
+            var length = (int)Math.Min((ulong)message.Length, value);
+            if ((int)(tag >> 3) == wanted)
+                return (message[..length].ToArray(), (ulong)length == value);
+            message = message[length..];
+        }
+        return (default, true);
+    }
+}

@@ -1,0 +1,403 @@
+using System.Collections.Immutable;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.Reflection;
+using Store.Api.Auth;
+using Store.Api.Clusters;
+using Store.Api.Concurrency;
+using Store.Api.Health;
+using Store.Api.Kv;
+using Store.Api.Leases;
+using Store.Api.Maintenance;
+using Store.Api.Watches;
+using Store.Node.Configuration;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.GrpcHealth;
+using Store.Protocol.V3electionpb;
+using Store.Protocol.V3lockpb;
+using Store.Rpc.Audit;
+using Store.Rpc.Calls;
+using Store.State;
+using static Store.Rpc.Calls.AccessRule;
+using static Store.Rpc.Calls.MethodTraits;
+using AlarmAction = Store.Protocol.Etcdserverpb.AlarmRequest.Types.AlarmAction;
+
+namespace Store.Api.Methods;
+
+/// <summary>
+/// The method table of etcd's API. A row gives the kind and the request type, the method's name, its handler, the
+/// required permission, its <see cref="MethodTraits"/> and its gateway routes. <see cref="RpcMethod"/> describes the
+/// optional columns.
+/// </summary>
+public static class EtcdMethods
+{
+    const MethodTraits TimedWrite = Writes | Timed | Traced;
+
+    /// <summary>The services that the health service knows.</summary>
+    public static ImmutableArray<ServiceDescriptor> Services { get; } =
+    [
+        .. RpcReflection.Descriptor.Services,
+        .. LockReflection.Descriptor.Services,
+        .. ElectionReflection.Descriptor.Services,
+    ];
+
+    public static RpcMethod[] Rows(KvService kv, RangeStreamService ranges)
+    {
+        var readsRange = Require<RangeRequest>(RequiredAccess.Of);
+        return
+        [
+            new Unary<RangeRequest>("Range", kv.RangeAsync, readsRange, Timed | Traced, "kv/range")
+            {
+                Validate = request => RequestValidation.CheckRange(request),
+                OnLearnersIf = request => request.Serializable,
+                SlowLogKey = RequestKey.OfFirstField,
+            },
+            new ServerStream<RangeRequest>("RangeStream", ranges.RangeStreamAsync, readsRange, Traced)
+            {
+                Validate = request => RangeChunks.Check(request),
+            },
+            new Unary<PutRequest>("Put", kv.PutAsync, Require<PutRequest>(RequiredAccess.Of), TimedWrite, "kv/put")
+            {
+                Validate = request => RequestValidation.CheckPut(request),
+                SlowLogKey = RequestKey.OfFirstField,
+            },
+            new Unary<DeleteRangeRequest>(
+                "DeleteRange",
+                kv.DeleteRangeAsync,
+                Require<DeleteRangeRequest>(RequiredAccess.Of),
+                TimedWrite,
+                "kv/deleterange"
+            )
+            {
+                Validate = request => RequestValidation.CheckDeleteRange(request),
+                SlowLogKey = RequestKey.OfFirstField,
+            },
+            new Unary<TxnRequest>("Txn", kv.TxnAsync, Require<TxnRequest>(RequiredAccess.Of), TimedWrite, "kv/txn")
+            {
+                BeforeDecoding = kv.LimitTxnParts,
+                Validate = kv.ValidateTxn,
+                OnLearnersIf = RequestValidation.IsSerializable,
+                SlowLogKey = RequestKey.OfTxn,
+            },
+            new Unary<CompactionRequest>(
+                "Compact",
+                kv.CompactAsync,
+                Require(RequiredAccess.Compact),
+                TimedWrite,
+                "kv/compaction"
+            )
+            {
+                Subject = request => new(request) { Revision = request.Revision },
+            },
+        ];
+    }
+
+    public static RpcMethod[] Rows(WatchService watch) =>
+        [
+            new Duplex<WatchRequest>(
+                "Watch",
+                watch.WatchAsync,
+                Require<WatchRequest>(WatchService.AccessOf),
+                Traced,
+                "watch"
+            )
+            {
+                Audit = AuditPolicy.EachRequest,
+                Subject = request =>
+                    request.CreateRequest is { } create
+                        ? new(create, RequiredAccess.Read(create.Key, create.RangeEnd))
+                        : null,
+            },
+        ];
+
+    public static RpcMethod[] Rows(LeaseService leases) =>
+        [
+            new Unary<LeaseGrantRequest>(
+                "LeaseGrant",
+                leases.GrantAsync,
+                Require(RequiredAccess.GrantLease),
+                TimedWrite,
+                "lease/grant"
+            )
+            {
+                Subject = request => new(request, RequiredAccess.WriteLease(new(request.ID))),
+            },
+            new Unary<LeaseRevokeRequest>(
+                "LeaseRevoke",
+                leases.RevokeAsync,
+                Require<LeaseRevokeRequest>(request => RequiredAccess.WriteLease(new(request.ID))),
+                TimedWrite,
+                "lease/revoke",
+                "kv/lease/revoke"
+            ),
+            new Duplex<LeaseKeepAliveRequest>(
+                "LeaseKeepAlive",
+                leases.KeepAliveAsync,
+                Require<LeaseKeepAliveRequest>(request => RequiredAccess.WriteLease(new(request.ID))),
+                Traced,
+                "lease/keepalive"
+            ),
+            new Unary<LeaseTimeToLiveRequest>(
+                "LeaseTimeToLive",
+                leases.TimeToLiveAsync,
+                Require<LeaseTimeToLiveRequest>(request =>
+                    request.Keys ? RequiredAccess.ReadLeases([new(request.ID)]) : RequiredAccess.Authenticated
+                ),
+                Traced,
+                "lease/timetolive",
+                "kv/lease/timetolive"
+            )
+            {
+                Subject = request => new(request, RequiredAccess.ReadLeases([new(request.ID)])),
+            },
+            new Unary<LeaseLeasesRequest>(
+                "LeaseLeases",
+                leases.ListAsync,
+                Require(RequiredAccess.ReadEveryLease),
+                Traced,
+                "lease/leases",
+                "kv/lease/leases"
+            ),
+        ];
+
+    public static RpcMethod[] Rows(ClusterService cluster) =>
+        [
+            new Unary<MemberAddRequest>("MemberAdd", cluster.AddAsync, RootOnly, Writes, "cluster/member/add")
+            {
+                Validate = request =>
+                    MemberUrls.AreValid(request.PeerURLs) ? StoreError.None : StoreError.MemberBadUrls,
+            },
+            new Unary<MemberRemoveRequest>(
+                "MemberRemove",
+                cluster.RemoveAsync,
+                RootOnly,
+                Writes,
+                "cluster/member/remove"
+            ),
+            new Unary<MemberUpdateRequest>(
+                "MemberUpdate",
+                cluster.UpdateAsync,
+                RootOnly,
+                Writes,
+                "cluster/member/update"
+            ),
+            new Unary<MemberPromoteRequest>(
+                "MemberPromote",
+                cluster.PromoteAsync,
+                RootOnly,
+                Writes,
+                "cluster/member/promote"
+            ),
+            new Unary<MemberListRequest>(
+                "MemberList",
+                cluster.ListAsync,
+                AnyUser,
+                WhileRebuilding,
+                "cluster/member/list"
+            ),
+        ];
+
+    public static RpcMethod[] Rows(MaintenanceService member, SnapshotService snapshots) =>
+        [
+            new Unary<AlarmRequest>(
+                "Alarm",
+                member.AlarmAsync,
+                Require<AlarmRequest>(request =>
+                    request.Action == AlarmAction.Get ? RequiredAccess.Authenticated : RequiredAccess.Administrative
+                ),
+                Writes | Timed,
+                "maintenance/alarm"
+            ),
+            new Unary<StatusRequest>(
+                "Status",
+                member.StatusAsync,
+                AnyUser,
+                OnLearners | WhileRebuilding,
+                "maintenance/status"
+            ),
+            new Unary<DefragmentRequest>(
+                "Defragment",
+                member.DefragmentAsync,
+                RootOnly,
+                OnLearners,
+                "maintenance/defragment"
+            ),
+            new Unary<HashRequest>("Hash", member.HashAsync, RootOnly, None, "maintenance/hash"),
+            new Unary<HashKVRequest>("HashKV", member.HashKvAsync, RootOnly, None, "maintenance/hashkv"),
+            new ServerStream<SnapshotRequest>(
+                "Snapshot",
+                snapshots.SnapshotAsync,
+                Require(RequiredAccess.BackUp),
+                OnLearners,
+                "maintenance/snapshot"
+            ),
+            new Unary<MoveLeaderRequest>(
+                "MoveLeader",
+                member.MoveLeaderAsync,
+                RootOnly,
+                WhileRebuilding,
+                "maintenance/transfer-leadership"
+            ),
+            new Unary<DowngradeRequest>("Downgrade", member.DowngradeAsync, RootOnly, Writes, "maintenance/downgrade"),
+        ];
+
+    public static RpcMethod[] Rows(AuthService auth)
+    {
+        const MethodTraits Read = ManagesAuth | Timed,
+            Write = Read | Writes;
+        return
+        [
+            new Unary<AuthenticateRequest>("Authenticate", auth.AuthenticateAsync, Public, Read, "auth/authenticate"),
+            new Unary<AuthStatusRequest>("AuthStatus", auth.StatusAsync, Public, Timed, "auth/status"),
+            new Unary<AuthEnableRequest>("AuthEnable", auth.EnableAsync, RootOnly, Write, "auth/enable"),
+            new Unary<AuthDisableRequest>("AuthDisable", auth.DisableAsync, RootOnly, Write, "auth/disable"),
+            new Unary<AuthUserAddRequest>("UserAdd", auth.AddUserAsync, RootOnly, Write, "auth/user/add"),
+            new Unary<AuthUserGetRequest>(
+                "UserGet",
+                auth.GetUserAsync,
+                Require<AuthUserGetRequest>(request => RequiredAccess.ReadUser(request.Name)),
+                Read,
+                "auth/user/get"
+            ),
+            new Unary<AuthUserListRequest>("UserList", auth.ListUsersAsync, RootOnly, Read, "auth/user/list"),
+            new Unary<AuthUserDeleteRequest>("UserDelete", auth.DeleteUserAsync, RootOnly, Write, "auth/user/delete"),
+            new Unary<AuthUserChangePasswordRequest>(
+                "UserChangePassword",
+                auth.ChangePasswordAsync,
+                RootOnly,
+                Write,
+                "auth/user/changepw"
+            ),
+            new Unary<AuthUserGrantRoleRequest>(
+                "UserGrantRole",
+                auth.GrantRoleAsync,
+                RootOnly,
+                Write,
+                "auth/user/grant"
+            ),
+            new Unary<AuthUserRevokeRoleRequest>(
+                "UserRevokeRole",
+                auth.RevokeRoleAsync,
+                RootOnly,
+                Write,
+                "auth/user/revoke"
+            ),
+            new Unary<AuthRoleAddRequest>("RoleAdd", auth.AddRoleAsync, RootOnly, Write, "auth/role/add"),
+            new Unary<AuthRoleGetRequest>(
+                "RoleGet",
+                auth.GetRoleAsync,
+                Require<AuthRoleGetRequest>(request => RequiredAccess.ReadRole(request.Role)),
+                Read,
+                "auth/role/get"
+            ),
+            new Unary<AuthRoleListRequest>("RoleList", auth.ListRolesAsync, RootOnly, Read, "auth/role/list"),
+            new Unary<AuthRoleDeleteRequest>("RoleDelete", auth.DeleteRoleAsync, RootOnly, Write, "auth/role/delete"),
+            new Unary<AuthRoleGrantPermissionRequest>(
+                "RoleGrantPermission",
+                auth.GrantPermissionAsync,
+                RootOnly,
+                Write,
+                "auth/role/grant"
+            ),
+            new Unary<AuthRoleRevokePermissionRequest>(
+                "RoleRevokePermission",
+                auth.RevokePermissionAsync,
+                RootOnly,
+                Write,
+                "auth/role/revoke"
+            ),
+        ];
+    }
+
+    /// <summary>As in etcd, each step of these handlers is a transaction, and <see cref="LockQueue"/> checks the
+    /// permissions for its keys.</summary>
+    public static RpcMethod[] Rows(LockService locks, ElectionService elections, ElectionObservers observers)
+    {
+        const MethodTraits Write = Writes | UntypedErrors;
+        var readsQueue = Require<LeaderRequest>(request =>
+            RequiredAccess.Of(LockQueue.First(request.Name).RequestRange)
+        );
+        return
+        [
+            new Unary<LockRequest>("Lock", locks.LockAsync, AnyUser, Write, "lock/lock")
+            {
+                Flow = FlowClass.LongRunning,
+                Subject = request => Written(request, request.Name),
+            },
+            new Unary<UnlockRequest>("Unlock", locks.UnlockAsync, AnyUser, Write, "lock/unlock")
+            {
+                Subject = request => Written(request, request.Key),
+            },
+            new Unary<CampaignRequest>("Campaign", elections.CampaignAsync, AnyUser, Write, "election/campaign")
+            {
+                Flow = FlowClass.LongRunning,
+                Subject = request => Written(request, request.Name),
+            },
+            new Unary<ProclaimRequest>("Proclaim", elections.ProclaimAsync, AnyUser, Write, "election/proclaim")
+            {
+                Validate = request => ElectionService.RequireLeader(request.Leader),
+                Subject = request => Written(request, request.Leader?.Key),
+            },
+            new Unary<ResignRequest>("Resign", elections.ResignAsync, AnyUser, Write, "election/resign")
+            {
+                Validate = request => ElectionService.RequireLeader(request.Leader),
+                Subject = request => Written(request, request.Leader?.Key),
+            },
+            new Unary<LeaderRequest>("Leader", elections.LeaderAsync, AnyUser, UntypedErrors, "election/leader")
+            {
+                Subject = ReadName,
+            },
+            new ServerStream<LeaderRequest>(
+                "Observe",
+                observers.ObserveAsync,
+                readsQueue,
+                UntypedErrors,
+                "election/observe"
+            )
+            {
+                Subject = ReadName,
+            },
+        ];
+
+        static AuditSubject Written(IMessage request, ByteString? key) =>
+            new(
+                request,
+                new(AccessKind.Keys) { Keys = [new(Writes: true, key ?? ByteString.Empty, ByteString.Empty)] }
+            );
+
+        static AuditSubject ReadName(LeaderRequest request) =>
+            new(request, RequiredAccess.Read(request.Name, ByteString.Empty));
+    }
+
+    /// <summary>gRPC's standard services. Health checks are not audited, because probes call them constantly.</summary>
+    public static RpcMethod[] Rows(HealthService health)
+    {
+        const MethodTraits Standard = OnLearners | Unmetered;
+        ServiceDescriptor[] described = [.. Services, .. HealthReflection.Descriptor.Services];
+        var (v1, v1Alpha) = (new ReflectionV1ServiceImpl(described), new ReflectionServiceImpl(described));
+        return
+        [
+            new Unary<HealthCheckRequest>("Check", health.CheckAsync, Public, Standard | WhileRebuilding)
+            {
+                Flow = FlowClass.Exempt,
+                Audit = AuditPolicy.None,
+            },
+            new ServerStream<HealthCheckRequest>("Watch", health.WatchAsync, Public, Standard | WhileRebuilding)
+            {
+                Audit = AuditPolicy.None,
+            },
+            new Duplex<Grpc.Reflection.V1.ServerReflectionRequest>(
+                "ServerReflectionInfo",
+                (requests, responses, call) => v1.ServerReflectionInfo(requests, responses, call.Stream!.Context),
+                Public,
+                Standard
+            ),
+            new Duplex<Grpc.Reflection.V1Alpha.ServerReflectionRequest>(
+                "ServerReflectionInfo",
+                (requests, responses, call) => v1Alpha.ServerReflectionInfo(requests, responses, call.Stream!.Context),
+                Public,
+                Standard
+            ),
+        ];
+    }
+}

@@ -1,0 +1,38 @@
+using Store.Telemetry.Metrics;
+
+namespace Store.Api.Watches;
+
+/// <summary>Metrics of watch streams.</summary>
+public static class WatchMetrics
+{
+    public static readonly Counter Watchers = MetricRegistry.Gauge(
+        "etcd_debugging_mvcc_watcher_total",
+        "Total number of watchers."
+    );
+
+    public static readonly Counter Streams = MetricRegistry.Gauge(
+        "etcd_debugging_mvcc_watch_stream_total",
+        "Total number of watch streams."
+    );
+
+    public static readonly Counter Events = MetricRegistry.Counter(
+        "etcd_debugging_mvcc_events_total",
+        "Total number of events sent by this member."
+    );
+
+    /// <summary>Labels: Type (send or receive), API.</summary>
+    public static readonly Labeled<Counter> StreamFailures = MetricRegistry.LabeledCounter(
+        "etcd_network_server_stream_failures_total",
+        "The total number of stream failures from the local server."
+    );
+
+    public static readonly Counter SlowWatchers = MetricRegistry.Gauge(
+        "etcd_debugging_mvcc_slow_watcher_total",
+        "Total number of unsynced slow watchers."
+    );
+
+    public static readonly Counter PendingEvents = MetricRegistry.Gauge(
+        "etcd_debugging_mvcc_pending_events_total",
+        "Total number of pending events to be sent."
+    );
+}

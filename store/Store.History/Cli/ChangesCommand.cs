@@ -1,0 +1,92 @@
+using System.CommandLine;
+using Store.Protocol.History;
+
+namespace Store.History.Cli;
+
+/// <summary>`store history`.</summary>
+static class ChangesCommand
+{
+    const string Description = $"""
+        List the changes to keys, newest first.
+
+        For example:
+          store history /config/ --deleted
+
+        To undo a deletion, pass its revision to store revert.
+        The members' audit log (--audit-log-path) records which user made a change.
+        {HistoryCommands.SyntaxHelp}
+        """;
+
+    /// <summary>Keeps the deletion of a large prefix from hiding all other changes.</summary>
+    const int LinesPerRevision = 20;
+
+    static readonly Option<string> Since = HistoryCommands.When("--since", "--from", "List only later changes.");
+    static readonly Option<bool> Deleted = new("--deleted") { Description = "List only deletions." };
+    static readonly Option<uint> Limit = new("--limit") { HelpName = "N", Description = "Maximum changes (1000)." };
+
+    public static Command Create() =>
+        new Command("history", Description)
+        {
+            new Argument<string>("KEY") { Arity = ArgumentArity.ZeroOrOne, Description = "All keys by default." },
+            Since,
+            Deleted,
+            Limit,
+            HistoryCommands.Prefix,
+        }.Runs(RunAsync, Since);
+
+    static async Task<int> RunAsync(HistoryInvocation run)
+    {
+        var request = new ChangesRequest
+        {
+            Key = run.Keys.Key,
+            RangeEnd = run.Keys.RangeEnd,
+            Since = run.When(Since),
+            DeletionsOnly = run.Has(Deleted),
+            Limit = run.Parsed.GetValue(Limit),
+            WithBackups = true,
+        };
+        var responses = run.Connection.ChangesAsync(request);
+        if (run.IsJson)
+            return await run.WriteJsonAsync(responses);
+        ResolvedRevision? since = null;
+        var (total, revision, inRevision) = (0L, 0L, 0);
+        await foreach (var response in responses)
+        {
+            since = response.Since ?? since;
+            var keyWidth = ChangeFormat.KeyWidth(response.Changes);
+            foreach (var change in response.Changes)
+            {
+                if (change.Position.Revision != revision)
+                {
+                    WriteOmitted(run.Out, revision, inRevision);
+                    (revision, inRevision) = (change.Position.Revision, 0);
+                }
+                if (inRevision++ < LinesPerRevision)
+                    await run.Out.WriteLineAsync(ChangeFormat.Line(change, keyWidth));
+                total++;
+            }
+            if (response.More)
+                await run.Out.WriteLineAsync($"There are more: --limit {2 * total} shows them.");
+        }
+        WriteOmitted(run.Out, revision, inRevision);
+        if (total == 0)
+            await run.Out.WriteLineAsync(
+                "Nothing was written there, as far as this store's history goes back."
+                    + await KeySuggestions.FindAsync(run, missingOption: request.Since is null ? Since.Name : null)
+            );
+        if (since?.Source == Source.Backup)
+            await run.Out.WriteLineAsync(
+                $"Back to revision {PointInTimeSyntax.Format(since)}."
+                    + (request.Since is null ? " For older ones say --since 3d, or another moment." : "")
+            );
+        return 0;
+    }
+
+    static void WriteOmitted(TextWriter output, long revision, int changes)
+    {
+        if (changes - LinesPerRevision is > 0 and var omitted)
+            output.WriteLine(
+                $"  ... and {omitted} more of revision {revision}; store revert {revision} undoes all of it"
+            );
+    }
+}

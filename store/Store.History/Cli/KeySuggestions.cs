@@ -1,0 +1,74 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Store.Agent;
+using Store.History.Connections;
+using Store.Protocol.History;
+
+namespace Store.History.Cli;
+
+/// <summary>Suggests what the user probably meant when a command's argument matches no key.</summary>
+static class KeySuggestions
+{
+    /// <summary>Returns a sentence with a leading space, or an empty string.</summary>
+    /// <param name="missingOption">An omitted option that the argument may have been meant for.</param>
+    public static async Task<string> FindAsync(HistoryInvocation run, string? missingOption = null)
+    {
+        var (keys, name) = (run.Keys, run.Keys.Name);
+        try
+        {
+            if (keys.IsSingleKey && await RecentKeysAsync(run, keys.Key) is { Count: > 0 } found)
+                return SuggestPrefix(keys, found);
+            if (OtherEncoding(keys) is { } other && await RecentKeysAsync(run, other) is { Count: > 0 })
+                return $" Did you mean {ChangeFormat.Key(other)}?";
+            if (name is [not '/', ..] && (await RecentKeysAsync(run, ByteString.CopyFromUtf8("/" + name))).Count > 0)
+                return $" Did you mean /{name}?";
+            return missingOption is not null && keys.IsSingleKey && PointInTimeSyntax.IsValid(name)
+                ? $" Did you mean {missingOption} {name}?"
+                : "";
+        }
+        catch (Exception exception) when (exception is BackupException or RpcException)
+        {
+            // The user may lack permission for the wider range.
+            return "";
+        }
+    }
+
+    /// <summary>Reads hex as text, and lowercase hex as bytes. Returns null if the name is not ambiguous.</summary>
+    static ByteString? OtherEncoding(KeySelection keys)
+    {
+        if (keys.Name is not ['0', 'x', .. var digits])
+            return null;
+        var text = ByteString.CopyFromUtf8(keys.Name);
+        var other = keys.Key == text ? KeySelection.ParseKey("0x" + digits.ToUpperInvariant()) : text;
+        return other == keys.Key ? null : other;
+    }
+
+    static string SuggestPrefix(KeySelection keys, Dictionary<ByteString, ChangeKind> found)
+    {
+        if (found.ContainsKey(keys.Key))
+            return "";
+        var directory = ByteString.CopyFromUtf8(keys.Name + "/");
+        if (found.Keys.Any(key => key.Span.StartsWith(directory.Span)))
+            return $" There are keys below it: did you mean {keys.Name}/?";
+        var deleted = found.Values.Count(kind => kind == ChangeKind.Deleted);
+        var (count, noun) = deleted > 0 ? (deleted, "deleted key") : (found.Count, "key");
+        return count == 1
+            ? $" 1 {noun} begins with this: add --prefix."
+            : $" {count} {noun}s begin with this: add --prefix.";
+    }
+
+    /// <summary>Returns the recently changed keys with a prefix, each with its latest change.</summary>
+    static async Task<Dictionary<ByteString, ChangeKind>> RecentKeysAsync(HistoryInvocation run, ByteString prefix)
+    {
+        var request = new ChangesRequest
+        {
+            Key = prefix,
+            RangeEnd = KeySelection.PrefixEnd(prefix),
+            KeysOnly = true,
+        };
+        var latest = new Dictionary<ByteString, ChangeKind>();
+        await foreach (var change in run.Connection.ChangesAsync(request).SelectMany(response => response.Changes))
+            latest.TryAdd(change.Key, change.Kind);
+        return latest;
+    }
+}

@@ -1,0 +1,82 @@
+using System.CommandLine;
+using Store.History.Kubernetes;
+using Store.Protocol;
+using Store.Protocol.History;
+using Store.Protocol.Mvccpb;
+
+namespace Store.History.Cli;
+
+/// <summary>`store show`.</summary>
+static class ShowCommand
+{
+    const string Description = $"""
+        Print the value of a key at a point in time.
+
+        For example:
+          store show /config/db/url --at 10m
+
+        Kubernetes objects are printed as YAML. -o raw prints the stored bytes, without a newline.
+        {HistoryCommands.SyntaxHelp}
+        """;
+
+    static readonly Option<string> At = HistoryCommands.When("--at", "--to", "The point in time. Required.");
+
+    public static Command Create() =>
+        new Command("show", Description) { new Argument<string>("KEY"), At, HistoryCommands.Prefix }.Runs(RunAsync, At);
+
+    static async Task<int> RunAsync(HistoryInvocation run)
+    {
+        var format = run.Format("json", "raw", "yaml");
+        var request = new ContentRequest
+        {
+            Key = run.Keys.Key,
+            RangeEnd = run.Keys.RangeEnd,
+            At = run.RequiredWhen(At),
+        };
+        var responses = run.Connection.ContentAsync(request);
+        if (format == "json")
+            return await run.WriteJsonAsync(responses);
+        // A redirected value must stay byte for byte what was stored.
+        await using var bytes = Console.OpenStandardOutput();
+        var found = false;
+        await foreach (var keyValue in responses.SelectMany(response => response.Kvs))
+        {
+            found = true;
+            if (format == "raw")
+                keyValue.Value.WriteTo(bytes);
+            else
+                Write(run, keyValue, bytes);
+        }
+        if (found)
+            return 0;
+        var (name, suggestion) = (run.Keys.Name, await KeySuggestions.FindAsync(run));
+        throw new ConfigurationException(
+            $"'{name}' was not there then; see store history {name}{(suggestion.Length > 0 ? "." : "")}{suggestion}"
+        );
+    }
+
+    static void Write(HistoryInvocation run, KeyValue keyValue, Stream bytes)
+    {
+        if (!run.Keys.IsSingleKey)
+            run.Out.WriteLine("# " + ChangeFormat.Key(keyValue.Key));
+        if (YamlOf(keyValue, run.Keys.IsSingleKey) is { } yaml)
+            run.Out.Write(run.Keys.IsSingleKey ? yaml : "---\n" + yaml);
+        else if (!Console.IsOutputRedirected)
+            run.Out.WriteLine(ControlCharacters.Escape(keyValue.Value.ToStringUtf8(), kept: "\n\t"));
+        else
+            bytes.Write([.. keyValue.Value.Span, (byte)'\n']);
+    }
+
+    /// <summary>Returns null if the value is not a Kubernetes object.</summary>
+    static string? YamlOf(KeyValue keyValue, bool isSingleKey)
+    {
+        var resource = KubernetesObject.Read(keyValue.Value, KubernetesObject.NodesMax, out var isTooLarge);
+        if (resource is null && !isTooLarge)
+            return null;
+        if (resource is not null && YamlWriter.Write(resource) is { } yaml)
+            return yaml;
+        var problem = $"{ChangeFormat.Key(keyValue.Key)} is too large to show as YAML; -o raw prints the stored value";
+        // The other keys of a range are still shown.
+        return isSingleKey ? throw new ConfigurationException(problem) : $"# {problem}\n";
+    }
+}

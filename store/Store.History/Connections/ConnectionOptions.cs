@@ -1,0 +1,88 @@
+using System.CommandLine;
+using Store.Agent.Members;
+using Store.Protocol;
+
+namespace Store.History.Connections;
+
+/// <summary>
+/// etcdctl's options for connecting to a cluster. Each falls back to etcdctl's environment variable, such as
+/// ETCDCTL_ENDPOINTS for --endpoints.
+/// </summary>
+public static class ConnectionOptions
+{
+    const string DefaultEndpoint = "127.0.0.1:2379";
+
+    static readonly Option<string> EndpointList = Text("--endpoints", "URLS", $"Client URLs ({DefaultEndpoint})."),
+        CaFile = Text("--cacert", "FILE", "CA certificates that verify the member."),
+        CertFile = Text("--cert", "FILE", "Client certificate."),
+        KeyFile = Text("--key", "FILE", "Private key of the client certificate."),
+        User = Text("--user", "NAME[:PASSWORD]", "User to authenticate as."),
+        Password = Text("--password", "PASSWORD", "Password of that user.");
+
+    static readonly Option<bool> SkipVerify = new("--insecure-skip-tls-verify")
+    {
+        Description = "Do not verify the member's certificate.",
+    };
+
+    public static IReadOnlyList<Option> All { get; } =
+    [EndpointList, CaFile, CertFile, KeyFile, User, Password, SkipVerify];
+
+    /// <summary>Returns the endpoints as the user typed them; there is at least one.</summary>
+    public static string[] Endpoints(ParseResult parsed) =>
+        (Value(parsed, EndpointList) ?? DefaultEndpoint).Split(
+            ',',
+            StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries
+        )
+            is { Length: > 0 } endpoints
+            ? endpoints
+            : throw new ConfigurationException("--endpoints names no member");
+
+    /// <exception cref="ConfigurationException">The endpoint is invalid, or the options are incomplete.</exception>
+    public static MemberOptions Read(ParseResult parsed, string endpoint)
+    {
+        var (caFile, cert, key) = (Value(parsed, CaFile), Value(parsed, CertFile), Value(parsed, KeyFile));
+        if (cert is null != key is null)
+            throw new ConfigurationException("--cert and --key go together");
+        var skipVerify = parsed.GetResult(SkipVerify) is { Implicit: false }
+            ? parsed.GetValue(SkipVerify)
+            : Variable(SkipVerify) is "true" or "1";
+        var url = UrlOf(endpoint, usesTls: skipVerify || cert is not null || caFile is not null);
+        var (user, password) = (Value(parsed, User), Value(parsed, Password));
+        if (user is not null && password is null)
+            (user, password) = user.Split(':', 2) is [var name, var inline]
+                ? (name, inline)
+                : throw new ConfigurationException(
+                    "--user needs a password: --user NAME:PASSWORD, --password, or ETCDCTL_PASSWORD"
+                );
+        return new(url, caFile, cert, key, user, PasswordFile: null)
+        {
+            Password = password,
+            InsecureSkipVerify = skipVerify,
+        };
+    }
+
+    /// <summary>Returns the option's value, else that of its environment variable, else null.</summary>
+    public static string? Value(ParseResult parsed, Option<string> option) =>
+        parsed.GetValue(option) ?? Variable(option);
+
+    static string? Variable(Option option) =>
+        Environment.GetEnvironmentVariable("ETCDCTL_" + option.Name[2..].ToUpperInvariant().Replace('-', '_'))
+            is { Length: > 0 } value
+            ? value
+            : null;
+
+    static Uri UrlOf(string endpoint, bool usesTls)
+    {
+        var url = endpoint.Contains("://", StringComparison.Ordinal)
+            ? endpoint
+            : $"{(usesTls ? "https" : "http")}://{endpoint}";
+        return Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Scheme is ("http" or "https")
+            ? uri
+            : throw new ConfigurationException(
+                $"--endpoints must name members as https://host:2379 or host:2379, not '{endpoint}'"
+            );
+    }
+
+    static Option<string> Text(string name, string valueName, string description) =>
+        new(name) { HelpName = valueName, Description = description };
+}

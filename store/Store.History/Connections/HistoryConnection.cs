@@ -1,0 +1,89 @@
+using System.CommandLine;
+using Grpc.Core;
+using Store.Agent;
+using Store.Agent.Members;
+using Store.Protocol.History;
+
+namespace Store.History.Connections;
+
+/// <summary>The commands' client for the history service of one member.</summary>
+public sealed class HistoryConnection(MemberClient member) : IDisposable
+{
+    public MemberClient Member => member;
+
+    /// <summary>Connects to the first endpoint that responds.</summary>
+    /// <exception cref="BackupException">None responds; this is the error of the last one.</exception>
+    public static async Task<HistoryConnection> OpenAsync(ParseResult parsed)
+    {
+        var endpoints = ConnectionOptions.Endpoints(parsed);
+        for (var i = 0; ; i++)
+        {
+            var member = new MemberClient(ConnectionOptions.Read(parsed, endpoints[i]));
+            try
+            {
+                await member.ReachAsync(CancellationToken.None);
+                return new(member);
+            }
+            catch (BackupException)
+            {
+                member.Dispose();
+                if (i == endpoints.Length - 1)
+                    throw;
+            }
+        }
+    }
+
+    public IAsyncEnumerable<ChangesResponse> ChangesAsync(ChangesRequest request) =>
+        StreamAsync((history, headers) => history.Changes(request, headers));
+
+    public IAsyncEnumerable<DifferenceResponse> DifferenceAsync(DifferenceRequest request) =>
+        StreamAsync((history, headers) => history.Difference(request, headers));
+
+    public IAsyncEnumerable<ContentResponse> ContentAsync(ContentRequest request) =>
+        StreamAsync((history, headers) => history.Content(request, headers));
+
+    public IAsyncEnumerable<RestoreResponse> RevertAsync(RevertRequest request) =>
+        StreamAsync((history, headers) => history.Revert(request, headers));
+
+    /// <summary>Replaces the request's target with the revision that the member resolved it to, so that an age does not
+    /// move between the plan and the write.</summary>
+    public async IAsyncEnumerable<RestoreResponse> RestoreAsync(RestoreRequest request)
+    {
+        await foreach (var response in StreamAsync((history, headers) => history.Restore(request, headers)))
+        {
+            if (response.To is { } to)
+                request.To = new() { Revision = to.Revision };
+            yield return response;
+        }
+    }
+
+    public void Dispose() => member.Dispose();
+
+    /// <summary>Awaits the first response inside the member client, which retries if the token has expired.</summary>
+    async IAsyncEnumerable<T> StreamAsync<T>(
+        Func<HistoryService.HistoryServiceClient, Metadata, AsyncServerStreamingCall<T>> start
+    )
+    {
+        var (call, hasAny) = await member.AskAsync(
+            async (channel, headers) =>
+            {
+                var started = start(new(channel), headers);
+                try
+                {
+                    return (started, await started.ResponseStream.MoveNext(CancellationToken.None));
+                }
+                catch
+                {
+                    started.Dispose();
+                    throw;
+                }
+            },
+            CancellationToken.None
+        );
+        using (call)
+        {
+            for (; hasAny; hasAny = await call.ResponseStream.MoveNext(CancellationToken.None))
+                yield return call.ResponseStream.Current;
+        }
+    }
+}

@@ -1,0 +1,128 @@
+using Google.Protobuf;
+using Store.Api;
+using Store.History.Backups;
+using Store.History.Service;
+using Store.Node.Replication;
+using Store.Protocol.Backup;
+using Store.Protocol.History;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.Rpc.Security;
+using Store.State;
+using static Store.Rpc.Calls.AccessRule;
+using static Store.Rpc.Calls.MethodTraits;
+
+namespace Store.History;
+
+/// <summary>The method table's rows for the history and backup services.</summary>
+public static class HistoryMethods
+{
+    public static RpcMethod[] Create(
+        ApiOptions options,
+        MemberIdentity identity,
+        INode node,
+        FlowController flow,
+        AccessControl access
+    )
+    {
+        var agents = new AgentPool(TimeProvider.System);
+        var contexts = new HistoryContextFactory(node, identity, flow, agents, options);
+        var writer = new RestoreWriter(node, identity, access, flow.Bytes.Responses.Budget, options);
+        return
+        [
+            .. Rows(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
+            .. Rows(new BackupService(node, identity, agents, flow, TimeProvider.System)),
+        ];
+    }
+
+    public static RpcMethod[] Rows(
+        HistoryStatusHandler status,
+        ChangesHandler changes,
+        RangeHistoryHandler ranges,
+        RestoreHandler restores
+    ) =>
+        [
+            new Unary<BoundsRequest>("Bounds", status.BoundsAsync, AnyUser, Unmetered, "history/bounds")
+            {
+                Flow = FlowClass.Exempt,
+            },
+            new Unary<BackupsRequest>(
+                "Backups",
+                status.BackupsAsync,
+                AnyUser,
+                Unmetered | OnLearners,
+                "history/backups"
+            )
+            {
+                Flow = FlowClass.Exempt,
+            },
+            Read<ChangesRequest>("Changes", changes.ChangesAsync, r => (r.Key, r.RangeEnd), "history/changes"),
+            Read<ContentRequest>("Content", ranges.ContentAsync, r => (r.Key, r.RangeEnd), "history/content"),
+            Read<DifferenceRequest>(
+                "Difference",
+                ranges.DifferenceAsync,
+                r => (r.Key, r.RangeEnd),
+                "history/difference"
+            ),
+            new ServerStream<RestoreRequest>(
+                "Restore",
+                (request, _, call) => restores.RestoreAsync(request, call),
+                Require<RestoreRequest>(AccessOf),
+                Unmetered,
+                "history/restore"
+            )
+            {
+                Validate = request => RequireKey(request.Key),
+                Subject = request =>
+                    new(request, RequiredAccess.Restore(request.Key, request.RangeEnd)) { IsDryRun = request.DryRun },
+            },
+            // The handler checks the keys that the revision has changed, which may be known only to backups.
+            new ServerStream<RevertRequest>(
+                "Revert",
+                (request, _, call) => restores.RevertAsync(request, call),
+                Require(RequiredAccess.ReadAnyKey),
+                Unmetered,
+                "history/revert"
+            )
+            {
+                Subject = request => new(request) { Revision = request.Revision, IsDryRun = request.DryRun },
+            },
+        ];
+
+    public static RpcMethod[] Rows(BackupService backups)
+    {
+        const MethodTraits Traits = Unmetered | OnLearners;
+        var backsUp = Require(RequiredAccess.BackUp);
+        return
+        [
+            new ServerStream<CopyRequest>("Copy", backups.CopyAsync, backsUp, Traits),
+            new Unary<RoleRequest>("Role", BackupService.RoleAsync, AnyUser, Traits) { Flow = FlowClass.Exempt },
+            new Unary<ClusterRequest>("Cluster", backups.ClusterAsync, backsUp, Traits) { Flow = FlowClass.Exempt },
+            new Duplex<AgentResponse>("ServeQueries", backups.ServeQueriesAsync, backsUp, Traits),
+        ];
+    }
+
+    /// <summary>A stream that requires permission to read the key range of its request.</summary>
+    static ServerStream<TRequest> Read<TRequest>(
+        string name,
+        Func<TRequest, RpcCall, Task> handler,
+        Func<TRequest, (ByteString Key, ByteString End)> rangeOf,
+        string route
+    )
+        where TRequest : class, IMessage, new()
+    {
+        var access = Require<TRequest>(request => RequiredAccess.Read(rangeOf(request).Key, rangeOf(request).End));
+        return new(name, (request, _, call) => handler(request, call), access, Unmetered, route)
+        {
+            Validate = request => RequireKey(rangeOf(request).Key),
+        };
+    }
+
+    /// <summary>A dry run needs only the permission to read.</summary>
+    static RequiredAccess AccessOf(RestoreRequest request) =>
+        request.DryRun
+            ? RequiredAccess.Read(request.Key, request.RangeEnd)
+            : RequiredAccess.Restore(request.Key, request.RangeEnd);
+
+    static StoreError RequireKey(ByteString key) => key.IsEmpty ? StoreError.KeyNotProvided : StoreError.None;
+}

@@ -1,0 +1,185 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Store.State;
+
+namespace Store.History.Kubernetes;
+
+/// <summary>
+/// Builds the tree of one Kubernetes object, and counts each node before it is allocated. Throws
+/// <see cref="InvalidDataException"/> or <see cref="JsonException"/> for malformed input and at the limit.
+/// </summary>
+sealed class KubernetesDecoder(int nodesMax)
+{
+    static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };
+
+    int nodes;
+
+    public bool IsExhausted => nodes > nodesMax;
+
+    /// <summary>Decodes runtime.Unknown: the type (1) with version (1) and kind (2), then the object (2).</summary>
+    public JsonObject? Envelope(ReadOnlyMemory<byte> envelope)
+    {
+        var type = Last(envelope, 1).Bytes;
+        var (version, kind) = (Last(type, 1).Text, Last(type, 2).Text);
+        if (kind.Length == 0)
+            return null;
+        var read = new JsonObject { ["apiVersion"] = version, ["kind"] = kind };
+        var message = KubernetesSchema.MessageOf(version, kind) ?? KubernetesSchema.UnknownKind;
+        ReadInto(read, message, Last(envelope, 2).Bytes);
+        return read;
+    }
+
+    public JsonNode? Json(ReadOnlySpan<byte> json)
+    {
+        if (!JsonText.IsValid(json))
+            throw new InvalidDataException("invalid JSON");
+        for (var reader = new Utf8JsonReader(json); reader.Read(); )
+        {
+            if (
+                reader.TokenType
+                is not (JsonTokenType.PropertyName or JsonTokenType.EndObject or JsonTokenType.EndArray)
+            )
+                CountNode();
+        }
+        return JsonNode.Parse(json, documentOptions: Strict);
+    }
+
+    void CountNode()
+    {
+        if (++nodes > nodesMax)
+            throw new InvalidDataException("too many nodes");
+    }
+
+    void ReadInto(JsonObject target, string message, ReadOnlyMemory<byte> bytes)
+    {
+        var fields = KubernetesSchema.FieldsOf(message);
+        while (!bytes.IsEmpty)
+        {
+            var value = Next(ref bytes);
+            var field = fields.FirstOrDefault(field => field.Number == value.Field);
+            // Go writes every field, also the empty ones that its JSON omits.
+            if (value.IsEmpty && field is null or { Shape: FieldShape.One, IsShownEmpty: false })
+                continue;
+            CountNode();
+            if (field is null)
+                target[$"{KubernetesObject.UnknownField}{value.Field}"] = value.Bytes.IsEmpty
+                    ? value.Number
+                    : value.Base64;
+            else if (field.Shape == FieldShape.Inline)
+                ReadInto(target, field.Type, value.Bytes);
+            else if (field.Shape == FieldShape.Map)
+                AddEntry(Child<JsonObject>(target, field.Name, () => []), field.Type, value.Bytes);
+            else if (field.Shape == FieldShape.List)
+                Child<JsonArray>(target, field.Name, () => []).Add(Convert(field.Type, value));
+            else if (Convert(field.Type, value) is { } node)
+                target[field.Name] = node;
+        }
+    }
+
+    T Child<T>(JsonObject parent, string name, Func<T> create)
+        where T : JsonNode
+    {
+        if (parent[name] is T child)
+            return child;
+        CountNode();
+        return (T)(parent[name] = create());
+    }
+
+    void AddEntry(JsonObject map, string type, ReadOnlyMemory<byte> entry) =>
+        map[Last(entry, 1).Text] = (Last(entry, 2) is { Field: not 0 } value ? Convert(type, value) : null) ?? "";
+
+    JsonNode? Convert(string type, Value value) =>
+        type switch
+        {
+            "s" => value.Text,
+            "b" => value.Number != 0,
+            "i" => value.Number,
+            "d" => BitConverter.Int64BitsToDouble(value.Number) is var number && double.IsFinite(number)
+                ? number
+                : throw new InvalidDataException("JSON has no such number"),
+            "y" => value.Base64,
+            "resource.Quantity" => Last(value.Bytes, 1) is { Field: not 0 } quantity ? quantity.Text : "0",
+            "meta.v1.Time" or "meta.v1.MicroTime" => Time(Last(value.Bytes, 1).Number),
+            "intstr.IntOrString" => Last(value.Bytes, 1).Number == 1
+                ? Last(value.Bytes, 3).Text
+                : Last(value.Bytes, 2).Number,
+            "meta.v1.FieldsV1" or "runtime.RawExtension" => Last(value.Bytes, 1) is { Field: not 0 } raw
+                ? Json(raw.Bytes.Span)
+                : null,
+            _ => Message(type, value.Bytes),
+        };
+
+    /// <summary>A named list type in Go, such as authentication.v1.ExtraValue, is a message with items.</summary>
+    JsonNode? Message(string type, ReadOnlyMemory<byte> bytes)
+    {
+        var read = new JsonObject();
+        ReadInto(read, type, bytes);
+        if (KubernetesSchema.FieldsOf(type) is not [{ Name: "items", Type: "s" }])
+            return read;
+        return read.Remove("items", out var items) ? items : null;
+    }
+
+    static string? Time(long seconds)
+    {
+        if (
+            seconds < DateTimeOffset.MinValue.ToUnixTimeSeconds()
+            || seconds > DateTimeOffset.MaxValue.ToUnixTimeSeconds()
+        )
+            throw new InvalidDataException("time out of range");
+        var time = DateTimeOffset.FromUnixTimeSeconds(seconds);
+        return seconds == 0 ? null : time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Returns the last occurrence of a field, or an empty value with the field number zero.</summary>
+    static Value Last(ReadOnlyMemory<byte> message, int field)
+    {
+        var last = default(Value);
+        while (!message.IsEmpty)
+            if (Next(ref message) is var value && value.Field == field)
+                last = value;
+        return last;
+    }
+
+    /// <summary>Takes one field off the message without copying it, which protobuf's reader cannot do.</summary>
+    static Value Next(ref ReadOnlyMemory<byte> message)
+    {
+        var rest = message.Span;
+        if (!Varint.TryRead(ref rest, out var tag) || tag is < 8 or > uint.MaxValue)
+            throw new InvalidDataException("invalid tag");
+        var field = WireFormat.GetTagFieldNumber((uint)tag);
+        var value = WireFormat.GetTagWireType((uint)tag) switch
+        {
+            WireFormat.WireType.Varint when Varint.TryRead(ref rest, out var number) => new Value(field, (long)number),
+            WireFormat.WireType.Fixed64 when Varint.TryTake(ref rest, 8, out var bytes) => new(
+                field,
+                BinaryPrimitives.ReadInt64LittleEndian(bytes)
+            ),
+            WireFormat.WireType.Fixed32 when Varint.TryTake(ref rest, 4, out var bytes) => new(
+                field,
+                BinaryPrimitives.ReadUInt32LittleEndian(bytes)
+            ),
+            WireFormat.WireType.LengthDelimited
+                when Varint.TryRead(ref rest, out var length) && Varint.TryTake(ref rest, length, out var bytes) => new(
+                field,
+                0,
+                message[^(rest.Length + bytes.Length)..^rest.Length]
+            ),
+            _ => throw new InvalidDataException("invalid field"),
+        };
+        message = message[^rest.Length..];
+        return value;
+    }
+
+    readonly record struct Value(int Field, long Number, ReadOnlyMemory<byte> Bytes = default)
+    {
+        public bool IsEmpty => Number == 0 && Bytes.IsEmpty;
+
+        public string Text => Encoding.UTF8.GetString(Bytes.Span);
+
+        public string Base64 => System.Convert.ToBase64String(Bytes.Span);
+    }
+}

@@ -1,0 +1,86 @@
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.History;
+using Store.Protocol.Replicated;
+using Store.State;
+
+namespace Store.History.Service;
+
+/// <summary>Plans a restore whose old values are only in backups. <see cref="Totals"/> and <see cref="Kept"/> are
+/// complete once its changes have been enumerated.</summary>
+public sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
+{
+    public long PlannedRevision => restore.PlannedRevision;
+
+    public RestoreTotals Totals { get; } = new();
+
+    /// <summary>The latest writes of the keys that stay unchanged.</summary>
+    public BoundedKeyList<Change> Kept { get; } = new();
+
+    /// <summary>Returns the keys of the reverted revision that have not changed since, and keeps the others.</summary>
+    public IEnumerable<KeyVersions> Revertible(IEnumerable<Change> changes)
+    {
+        foreach (var change in changes)
+        {
+            var current = reader.Current(change.Key);
+            var last = reader.LastWrite(current is null ? ChangeKind.Deleted : ChangeKind.Changed, change.Key);
+            // A deleted key may have been created and deleted again since.
+            if (current?.ModRevision != change.After?.ModRevision || last.Position?.Revision > restore.UndoneRevision)
+            {
+                Totals.Kept++;
+                Kept.Add(last, change.Key.Length);
+            }
+            else
+                yield return new(change.Before, current);
+        }
+    }
+
+    /// <param name="keys">Each key's version in the backup, and its current one.</param>
+    public async IAsyncEnumerable<Change> ChangesAsync(IAsyncEnumerable<KeyVersions> keys, Revision current)
+    {
+        await foreach (var key in keys.Where(key => key.Old?.ModRevision != key.New?.ModRevision))
+        {
+            var keptBefore = Totals.Kept;
+            var isLeased = key.Old is { Lease: not 0 } || key.New is { Lease: not 0 };
+            var kind = RestoreRules.Classify(restore, Totals, key.Key.Span, key.Old != null, key.New != null, isLeased);
+            if (Totals.Kept > keptBefore)
+                Kept.Add(reader.LastWrite(ChangeKind.Created, key.Key), key.Key.Length);
+            if (kind is null || !key.Differs)
+                continue;
+            RestoreRules.Count(Totals, kind.Value);
+            yield return reader.Describe(kind.Value, key.Key, key.New, key.Old, current);
+        }
+    }
+
+    /// <summary>Each transaction writes its keys only if none of them has changed since the plan.</summary>
+    public static IEnumerable<TxnRequest> Transactions(IEnumerable<Change> changes, long bytesMax)
+    {
+        var (txn, bytes) = (new TxnRequest(), 0L);
+        foreach (var change in changes)
+        {
+            var compare = new Compare
+            {
+                Key = change.Key,
+                Target = Compare.Types.CompareTarget.Mod,
+                ModRevision = change.Before?.ModRevision ?? 0,
+            };
+            var operation = change.After is { } after
+                ? new RequestOp
+                {
+                    RequestPut = new() { Key = change.Key, Value = after.Value },
+                }
+                : new RequestOp { RequestDeleteRange = new() { Key = change.Key } };
+            // Includes their tags and lengths.
+            var size = compare.CalculateSize() + operation.CalculateSize() + 16;
+            if (bytes > 0 && (bytes + size > bytesMax || txn.Success.Count == ProposalCheck.OperationsLeast))
+            {
+                yield return txn;
+                (txn, bytes) = (new(), 0);
+            }
+            txn.Compare.Add(compare);
+            txn.Success.Add(operation);
+            bytes += size;
+        }
+        if (bytes > 0)
+            yield return txn;
+    }
+}

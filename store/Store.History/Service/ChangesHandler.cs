@@ -1,0 +1,97 @@
+using Grpc.Core;
+using Store.Protocol.History;
+using Store.Rpc.Calls;
+using Store.State;
+
+namespace Store.History.Service;
+
+/// <summary>Lists the changes of a range, newest first: those since the last compaction, then those in the backups.
+/// </summary>
+public sealed class ChangesHandler(HistoryContextFactory contexts)
+{
+    public const int LimitMax = 100_000;
+
+    const int DefaultLimit = 1_000;
+
+    /// <summary>The memory for a change that was found in the index but is not read yet.</summary>
+    const int IndexedChangeBytes = 64;
+
+    public async Task ChangesAsync(ChangesRequest request, RpcCall call)
+    {
+        request = request.Clone();
+        request.Limit = request.Limit switch
+        {
+            0 => DefaultLimit,
+            > 0 and < LimitMax => request.Limit,
+            _ => LimitMax,
+        };
+        using var context = await contexts.OpenAsync(call, request.Yaml, request.Limit * IndexedChangeBytes);
+        var response = new ChangesResponse { Header = context.Header };
+        var start = request.Since ?? (request.WithBackups ? new() { Revision = Revision.Initial.Value } : null);
+        if (context.Resolver.TryResolve(start, out var since))
+        {
+            response.Since = request.Since is null ? null : since;
+            await SendStoredAsync(
+                context,
+                request,
+                response.Since is null ? Revision.None : new(since.Revision),
+                response
+            );
+            return;
+        }
+        var compacted = new Revision(context.Reader.Oldest.Revision);
+        request.Limit -= await SendStoredAsync(context, request, compacted, response, backupsFollow: true);
+        if (request.Limit > 0)
+            await SendFromBackupsAsync(context, request, compacted);
+    }
+
+    /// <returns>The number of changes sent.</returns>
+    static async Task<int> SendStoredAsync(
+        HistoryContext context,
+        ChangesRequest request,
+        Revision after,
+        ChangesResponse response,
+        bool backupsFollow = false
+    )
+    {
+        var query = new ChangeQuery(
+            request.Key.Memory,
+            request.RangeEnd.Memory,
+            after,
+            request.Before is { } position ? new(new(position.Revision), (int)position.Number) : RowId.None,
+            (int)request.Limit,
+            request.DeletionsOnly,
+            request.KeysOnly
+        );
+        var changes = context.Reader.Changes(query, out var count, out var more);
+        await context.Responses.SendAsync(
+            response,
+            changes.ToAsyncEnumerable(),
+            r => r.Changes,
+            last => last.More = more || (backupsFollow && count == query.Limit)
+        );
+        return count;
+    }
+
+    static async Task SendFromBackupsAsync(HistoryContext context, ChangesRequest request, Revision compacted)
+    {
+        var since = request.Since;
+        request.Since = since is null ? null : context.Resolver.ToAbsolute(since);
+        if (request.Before is null || request.Before.Revision > compacted.Value)
+            request.Before = new() { Revision = compacted.Next.Value };
+        try
+        {
+            await foreach (var response in context.Agent.QueryAsync(new() { Changes = request }))
+                await context.Responses.SendAsync(response.Changes);
+        }
+        catch (RpcException) when (since is null)
+        {
+            // The client named no point in time, so the versions that survived compaction are a complete response.
+            await SendStoredAsync(context, request, Revision.None, new());
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.PermissionDenied)
+        {
+            throw context.Resolver.TooOld(since, e.Status.Detail);
+        }
+    }
+}

@@ -1,0 +1,120 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using Google.Protobuf;
+using Google.Protobuf.Collections;
+using Store.History.Kubernetes;
+using Store.Protocol.History;
+using Store.Protocol.Mvccpb;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.Rpc.Wire;
+using Store.State;
+
+namespace Store.History.Service;
+
+/// <summary>Sends the results of a history stream in messages of bounded size.</summary>
+/// <param name="isYaml">Converts the values that are Kubernetes objects to YAML.</param>
+public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, bool isYaml)
+{
+    /// <summary>Only a message with a single item can be larger.</summary>
+    const int MessageBytes = 256 << 10;
+
+    public Task SendAsync(IMessage response) => SendAsync(response, call.Aborted);
+
+    public Task SendAsync(IMessage response, CancellationToken cancellationToken)
+    {
+        if (isYaml)
+            foreach (var keyValue in ValuesOf(response))
+                if (keyValue is not null && YamlValue.Of(keyValue.Value) is { } yaml)
+                    keyValue.Value = ByteString.CopyFromUtf8(yaml);
+        return timeout.SendAsync(call.Stream!.WriteAsync(response, cancellationToken));
+    }
+
+    /// <param name="response">The fields of the first message.</param>
+    /// <param name="complete">Sets the fields of the last message, after all items were read.</param>
+    public async Task SendAsync<TResponse, TItem>(
+        TResponse response,
+        IAsyncEnumerable<TItem> items,
+        Func<TResponse, RepeatedField<TItem>> itemsOf,
+        Action<TResponse>? complete = null
+    )
+        where TResponse : IMessage, new()
+        where TItem : IMessage
+    {
+        var bytes = 0;
+        await foreach (var item in items)
+        {
+            var size = item.CalculateSize();
+            if (bytes > 0 && bytes + size > MessageBytes)
+            {
+                await SendAsync(response);
+                (response, bytes) = (new(), 0);
+            }
+            itemsOf(response).Add(item);
+            bytes += size;
+        }
+        complete?.Invoke(response);
+        await SendAsync(response);
+    }
+
+    /// <summary>Sends a difference without decoding its rows, of which there can be millions. The conversion to YAML
+    /// needs them decoded.</summary>
+    public async Task SendAsync(DifferenceResponse response, IEnumerable<EncodedChange> changes)
+    {
+        var encoded = new ArrayBufferWriter<byte>(MessageBytes);
+        var totals = new DifferenceTotals();
+        foreach (var change in changes)
+        {
+            if (encoded.WrittenCount > 0 && encoded.WrittenCount + change.FieldBytes > MessageBytes)
+            {
+                await SendEncodedAsync(response, encoded);
+                response = new();
+            }
+            change.WriteTo(encoded);
+            Count(totals, change.Kind);
+        }
+        response.Totals = totals;
+        await SendEncodedAsync(response, encoded);
+    }
+
+    public static long Count(DifferenceTotals totals, ChangeKind kind) =>
+        kind switch
+        {
+            ChangeKind.Created => totals.Created++,
+            ChangeKind.Deleted => totals.Deleted++,
+            _ => totals.Changed++,
+        };
+
+    /// <summary>Appends the encoded changes to the response's own fields, which protobuf allows in any order.</summary>
+    async Task SendEncodedAsync(DifferenceResponse response, ArrayBufferWriter<byte> changes)
+    {
+        if (isYaml)
+        {
+            response.MergeFrom(changes.WrittenSpan);
+            await SendAsync(response);
+        }
+        else
+        {
+            var body = call.Http.Response.BodyWriter;
+            var prefix = new byte[GrpcFrame.PrefixBytes];
+            BinaryPrimitives.WriteInt32BigEndian(prefix.AsSpan(1), response.CalculateSize() + changes.WrittenCount);
+            body.Write(prefix);
+            response.WriteTo(body);
+            body.Write(changes.WrittenSpan);
+            if (!await timeout.FlushAsync(body, call.Aborted))
+                throw new IOException("the client has disconnected");
+        }
+        changes.ResetWrittenCount();
+    }
+
+    static IEnumerable<KeyValue?> ValuesOf(IMessage response) =>
+        response switch
+        {
+            ContentResponse content => content.Kvs,
+            ChangesResponse changes => changes.Changes.SelectMany(ValuesOf),
+            DifferenceResponse difference => difference.Changes.SelectMany(ValuesOf),
+            RestoreResponse restore => restore.Changes.SelectMany(ValuesOf),
+            Change change => [change.Before, change.After],
+            _ => [],
+        };
+}

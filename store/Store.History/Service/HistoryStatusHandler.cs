@@ -1,0 +1,59 @@
+using Grpc.Core;
+using Store.History.Backups;
+using Store.Node.Replication;
+using Store.Protocol.History;
+using Store.Rpc.Calls;
+using Store.Rpc.Security;
+using Store.State;
+
+namespace Store.History.Service;
+
+/// <summary>Reports how far back the member's history and the backups go.</summary>
+public sealed class HistoryStatusHandler(INode node, MemberIdentity identity, AccessControl access, AgentPool agents)
+{
+    public async ValueTask<RpcResult> BoundsAsync(BoundsRequest _, RpcCall call)
+    {
+        if (await node.ReadIndexAsync(call) is not StoreError.None and var error)
+            return error;
+        using var view = node.View.Pin();
+        var reader = new HistoryReader(view, node.Clock.WallMs);
+        var header = identity.Header(view.View.Revision, node.Status);
+        return RpcResult.Of(
+            new BoundsResponse
+            {
+                Header = header,
+                Oldest = reader.Oldest,
+                Newest = reader.Newest,
+            }
+        );
+    }
+
+    /// <summary>Needs no leader, because a cluster that has lost its quorum may need the backups most.</summary>
+    public async ValueTask<RpcResult> BackupsAsync(BackupsRequest request, RpcCall call)
+    {
+        var mayBackUp = (await access.AdmitAsync(call.Http, RequiredAccess.BackUp)).Error == StoreError.None;
+        BackupsResponse response;
+        try
+        {
+            var agent = new AgentSession(agents, call.Client, mayReadData: false, call.Aborted);
+            response = (await agent.QueryAsync(new() { Backups = request }).FirstAsync(call.Aborted)).Backups;
+        }
+        catch (RpcException e)
+        {
+            response = new() { UnavailableReason = e.Status.Detail };
+        }
+        response.Header = identity.Header(node.View.Revision, node.Status);
+        if (!mayBackUp)
+            Redact(response);
+        return RpcResult.Of(response);
+    }
+
+    /// <summary>Error messages can contain the location too.</summary>
+    static void Redact(BackupsResponse response)
+    {
+        response.Location = "";
+        response.LastVerification?.Problem = "";
+        response.LastFailure?.Problem = "";
+        response.Unusable.Clear();
+    }
+}

@@ -1,0 +1,46 @@
+using Google.Protobuf;
+using Store.History.Backups;
+using Store.Protocol.Backup;
+using Store.Protocol.History;
+using Store.Protocol.Mvccpb;
+using Store.State;
+
+namespace Store.History.Service;
+
+/// <summary>The keys of a range at one revision, in key order. They can be enumerated once.</summary>
+/// <param name="Source">The agent's responses, if the keys come from backups.</param>
+public sealed record RangeSnapshot(ResolvedRevision At, IAsyncEnumerable<KeyValue> Keys, IAsyncDisposable? Source = null)
+    : IAsyncDisposable
+{
+    public static async Task<RangeSnapshot> FromBackupsAsync(
+        AgentSession agent,
+        PointInTime at,
+        ByteString key,
+        ByteString rangeEnd
+    )
+    {
+        var query = new ContentRequest
+        {
+            Key = key,
+            RangeEnd = rangeEnd,
+            At = at,
+        };
+        var responses = agent.QueryAsync(new() { Content = query }).GetAsyncEnumerator();
+        if (await responses.MoveNextAsync() && responses.Current.Content?.At is { } resolved)
+            return new(resolved, ValidateAsync(responses, new(key.Memory, rangeEnd.Memory)), responses);
+        await responses.DisposeAsync();
+        throw AgentErrors.Failed("the backup agent did not say what it has read");
+    }
+
+    public ValueTask DisposeAsync() => Source?.DisposeAsync() ?? default;
+
+    /// <summary>A restore writes these keys with the caller's permissions, which the agent does not have.</summary>
+    static async IAsyncEnumerable<KeyValue> ValidateAsync(IAsyncEnumerator<AgentResponse> responses, RangeOrder range)
+    {
+        do
+        {
+            foreach (var keyValue in responses.Current.Content?.Kvs ?? throw AgentErrors.InvalidResponse)
+                yield return range.Accepts(keyValue.Key.Memory) ? keyValue : throw AgentErrors.InvalidResponse;
+        } while (await responses.MoveNextAsync());
+    }
+}

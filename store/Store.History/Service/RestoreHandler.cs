@@ -1,0 +1,150 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Store.History.Backups;
+using Store.Protocol.History;
+using Store.Protocol.Replicated;
+using Store.Rpc.Calls;
+using Store.State;
+
+namespace Store.History.Service;
+
+/// <summary>Plans restores and reverts. A dry run sends the plan; otherwise <see cref="RestoreWriter"/> applies it.
+/// </summary>
+public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter writer)
+{
+    static readonly ByteString AllKeys = ByteString.CopyFrom(0);
+
+    public async Task RestoreAsync(RestoreRequest request, RpcCall call)
+    {
+        using var context = await contexts.OpenAsync(call, request.Yaml);
+        var restore = new Restore
+        {
+            Key = request.Key,
+            RangeEnd = request.RangeEnd,
+            PlannedRevision = request.PlannedRevision,
+            OnlyDeleted = request.OnlyDeleted,
+            DeleteNew = request.DeleteNew,
+        };
+        if (context.Resolver.TryResolve(request.To, out var to))
+        {
+            context.Resolver.RequireAfterFirstWrite(request.To, to);
+            await RunAsync(context, restore, to, request.DryRun, request.Raw);
+            return;
+        }
+        await using var old = await context.ReadRangeAsync(request.To, request.Key, request.RangeEnd);
+        var current = context.Reader.Content(request.Key, request.RangeEnd, context.Revision).ToAsyncEnumerable();
+        var plan = new BackupRestorePlan(context.Reader, restore);
+        await RunAsync(context, plan, KeyMergeJoin.Join(old.Keys, current), old.At, request.DryRun, request.Raw);
+    }
+
+    public async Task RevertAsync(RevertRequest request, RpcCall call)
+    {
+        using var context = await contexts.OpenAsync(call, request.Yaml);
+        var restore = new Restore
+        {
+            PlannedRevision = request.PlannedRevision,
+            DeleteNew = true,
+            UndoneRevision = request.Revision,
+        };
+        // Rejects a future revision.
+        _ = context.Resolver.TryResolve(new() { Revision = request.Revision }, out _);
+        if (context.Resolver.TryResolve(new() { Revision = request.Revision - 1 }, out var to))
+        {
+            var keys = context.Reader.KeysOf(new(request.Revision));
+            var (first, last) = await writer.AuthorizeKeysAsync(call, keys, request.DryRun);
+            restore.Key = first ?? AllKeys;
+            restore.RangeEnd = last is null ? ByteString.Empty : ByteString.CopyFrom([.. last.Span, 0]);
+            await RunAsync(context, restore, to, request.DryRun, request.Raw);
+            return;
+        }
+        (to, var changes) = await ReadFromBackupsAsync(context, request.Revision);
+        await writer.AuthorizeKeysAsync(call, changes.Select(change => change.Key), request.DryRun);
+        var plan = new BackupRestorePlan(context.Reader, restore);
+        await RunAsync(context, plan, plan.Revertible(changes).ToAsyncEnumerable(), to, request.DryRun, request.Raw);
+    }
+
+    /// <summary>Returns the changes of a compacted revision, and the revision before it.</summary>
+    async Task<(ResolvedRevision, List<Change>)> ReadFromBackupsAsync(HistoryContext context, long revision)
+    {
+        var query = new ChangesRequest
+        {
+            Key = AllKeys,
+            RangeEnd = AllKeys,
+            Since = new() { Revision = revision - 1 },
+            Before = new() { Revision = revision + 1 },
+            Limit = ChangesHandler.LimitMax,
+        };
+        var (all, bytes) = (new ChangesResponse(), 0L);
+        try
+        {
+            await foreach (var response in context.Agent.QueryAsync(new() { Changes = query }))
+            {
+                writer.RequireWithinLimit(bytes += response.CalculateSize());
+                all.MergeFrom(response.Changes);
+            }
+            // Otherwise an agent could overwrite any key by naming the key's current revision.
+            if (all.Changes.Any(change => change.After is { } after && after.ModRevision != revision))
+                throw AgentErrors.InvalidResponse;
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.OutOfRange)
+        {
+            throw context.Resolver.TooOld(query.Since, e.Status.Detail);
+        }
+        return all.More
+            ? throw new RpcException(
+                new(
+                    StatusCode.FailedPrecondition,
+                    $"revision {revision} has changed more than {query.Limit} keys: restore their ranges to"
+                        + $" revision {revision - 1} instead"
+                )
+            )
+            : (all.Since, [.. all.Changes]);
+    }
+
+    /// <summary>Restores from the member's history.</summary>
+    Task RunAsync(HistoryContext context, Restore restore, ResolvedRevision to, bool isDryRun, bool isRaw)
+    {
+        restore.ToRevision = to.Revision;
+        var response = new RestoreResponse { Header = context.Header, To = to };
+        var plan = context.Reader.Plan(restore);
+        if (!isDryRun)
+            return writer.ApplyAsync(context, plan, restore, response, isRaw);
+        var changes = context.Reader.Changes(plan).ToAsyncEnumerable();
+        return context.Responses.SendAsync(
+            response,
+            changes,
+            r => r.Changes,
+            last =>
+            {
+                last.Kept.AddRange(context.Reader.Kept(plan));
+                last.Totals = plan.Totals;
+            }
+        );
+    }
+
+    /// <summary>Restores from backups.</summary>
+    Task RunAsync(
+        HistoryContext context,
+        BackupRestorePlan plan,
+        IAsyncEnumerable<KeyVersions> keys,
+        ResolvedRevision to,
+        bool isDryRun,
+        bool isRaw
+    )
+    {
+        var response = new RestoreResponse { Header = context.Header, To = to };
+        var changes = plan.ChangesAsync(keys, context.Revision);
+        if (!isDryRun)
+            return writer.ApplyAsync(context, plan, changes, response, isRaw);
+        return context.Responses.SendAsync(
+            response,
+            changes,
+            r => r.Changes,
+            last =>
+            {
+                last.Kept.AddRange(plan.Kept.First);
+                last.Totals = plan.Totals;
+            }
+        );
+    }
+}

@@ -1,0 +1,67 @@
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Http;
+using Store.Rpc.Http;
+
+namespace Store.History.WebConsole;
+
+/// <summary>
+/// Serves the web console's static files. They are public, because they contain no data: the console is an ordinary
+/// client of the JSON gateway.
+/// </summary>
+public static class ConsolePages
+{
+    const string Root = "/console/";
+
+    /// <summary>Forbids other origins, inline code and framing.</summary>
+    const string Policy =
+        "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none';"
+        + " form-action 'none'; frame-ancestors 'none'";
+
+    public static IEnumerable<HttpRoute> Routes =>
+        typeof(ConsolePages)
+            .Assembly.GetManifestResourceNames()
+            .Where(name => name.StartsWith(Root, StringComparison.Ordinal))
+            .Select(name => new HttpRoute(name, Endpoints.Web, Serve(name)))
+            .Append(new(Root, Endpoints.Web, Serve(Root + "index.html")))
+            .Append(new(Root.TrimEnd('/'), Endpoints.Web, RedirectAsync));
+
+    /// <summary>The page's relative URLs need the trailing slash.</summary>
+    static Task RedirectAsync(HttpContext http)
+    {
+        http.Response.Redirect(Root, permanent: true);
+        return Task.CompletedTask;
+    }
+
+    static RequestDelegate Serve(string name)
+    {
+        using var resource = typeof(ConsolePages).Assembly.GetManifestResourceStream(name)!;
+        var content = new byte[resource.Length];
+        resource.ReadExactly(content);
+        var etag = $"\"{Convert.ToHexStringLower(SHA256.HashData(content))[..16]}\"";
+        var type = Path.GetExtension(name) switch
+        {
+            ".html" => "text/html; charset=utf-8",
+            ".css" => "text/css; charset=utf-8",
+            ".js" => "text/javascript; charset=utf-8",
+            _ => PlainResponse.Text,
+        };
+        return http => ServeAsync(http, content, type, etag);
+    }
+
+    static Task ServeAsync(HttpContext http, byte[] content, string type, string etag)
+    {
+        if (!HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method))
+            return PlainResponse.NotFoundAsync(http);
+        var headers = http.Response.Headers;
+        headers.ContentSecurityPolicy = Policy;
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "no-referrer";
+        // An upgrade changes the files under the same names.
+        headers.CacheControl = "no-cache";
+        headers.ETag = etag;
+        if (http.Request.Headers.IfNoneMatch != etag)
+            return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, type, content);
+        http.Response.StatusCode = StatusCodes.Status304NotModified;
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,50 @@
+using System.Security.Cryptography.X509Certificates;
+using Store.Tls;
+
+namespace Store.Net.Certificates;
+
+/// <summary>
+/// Validates the remote side's certificate: CA, validity period, key usage, revocation and allowed names.
+/// </summary>
+static class CertificateValidator
+{
+    /// <summary>Returns why the certificate is rejected, or null if it is valid.</summary>
+    public static string? Validate(
+        X509Certificate2 certificate,
+        ChainResult chain,
+        TlsMaterial material,
+        TlsOptions options
+    )
+    {
+        var subject =
+            $"certificate of \"{certificate.Subject}\" (serial {certificate.SerialNumber.ToLowerInvariant()})";
+        if (!chain.IsTrusted)
+            return "tls: failed to verify certificate: "
+                + (chain.Error == ChainError.Untrusted ? "x509: certificate signed by unknown authority: " : "")
+                + $"{subject}: {chain.Reason}";
+        if (chain.Path.FirstOrDefault(material.Revoked.Contains) is { } revoked)
+            return ReferenceEquals(revoked, chain.Path[0])
+                ? $"{subject}: revoked"
+                : $"{subject}: its authority \"{revoked.Subject}\" is revoked";
+        return ValidateNames(certificate, options) is { } error ? $"{subject}: {error}" : null;
+    }
+
+    static string? ValidateNames(X509Certificate2 certificate, TlsOptions options)
+    {
+        var flags = options.FlagPrefix.Length == 0 ? "client-" : options.FlagPrefix;
+        if (
+            options.AllowedCommonNames.Length > 0
+            && !options.AllowedCommonNames.Contains(ClientCertificateName.Of(certificate).CommonName)
+        )
+            return $"client certificate authentication failed: its common name is not among --{flags}cert-allowed-cn";
+        if (
+            options.AllowedHostNames.Length > 0
+            && !options.AllowedHostNames.Any(host =>
+                certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false)
+            )
+        )
+            return "client certificate authentication failed: it is for none of the hosts in"
+                + $" --{flags}cert-allowed-hostname";
+        return null;
+    }
+}

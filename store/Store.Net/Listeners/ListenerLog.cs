@@ -1,0 +1,15 @@
+using Microsoft.Extensions.Logging;
+
+namespace Store.Net.Listeners;
+
+static partial class ListenerLog
+{
+    [LoggerMessage(Level = LogLevel.Error, Message = "stopped accepting connections")]
+    public static partial void AcceptFailed(ILogger logger, string address, Exception exception);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "`store debug` will not work: the path of its socket is too long; give a shorter --data-dir"
+    )]
+    public static partial void DebugSocketMissing(ILogger logger, string path);
+}

@@ -1,0 +1,42 @@
+using Store.Node.Configuration;
+using Store.Node.Replication;
+using Store.State;
+
+namespace Store.Node.Maintenance;
+
+/// <summary>
+/// Schedules the leader's comparison of all members' content: periodically, and optionally after compactions.
+/// </summary>
+sealed class CorruptionChecker(IntegrityOptions options, ReplicaLoop loop, TimeProvider time)
+{
+    public Task RunAsync(CancellationToken stopping) =>
+        Task.WhenAll(
+            EveryAsync(options.Interval, () => true, stopping),
+            EveryAsync(options.AfterCompactionInterval, CompactedSince(), stopping)
+        );
+
+    async Task EveryAsync(TimeSpan interval, Func<bool> isDue, CancellationToken stopping)
+    {
+        if (interval <= TimeSpan.Zero)
+            return;
+        using var timer = new PeriodicTimer(interval, time);
+        while (await timer.WaitForNextTickAsync(stopping))
+        {
+            if (loop.IsLeader && isDue())
+                await loop.CompareContentAsync(stopping);
+        }
+    }
+
+    Func<bool> CompactedSince()
+    {
+        var compared = Revision.Initial;
+        return () =>
+        {
+            var compacted = loop.View.Compacted;
+            if (compacted <= compared)
+                return false;
+            compared = compacted;
+            return true;
+        };
+    }
+}

@@ -1,0 +1,41 @@
+using Microsoft.Extensions.Logging;
+
+namespace Store.Node.Maintenance;
+
+static partial class MaintenanceLog
+{
+    [LoggerMessage(Level = LogLevel.Information, Message = "rebuilt this member; deleted the quarantined data")]
+    public static partial void RebuiltAfterStartup(ILogger logger);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "the scrubber repaired a corrupt file; check the disk")]
+    public static partial void ScrubRepaired(ILogger logger, string error);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "the scrubber could not complete its pass and will retry")]
+    public static partial void ScrubFailed(ILogger logger, string error);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "the disk is almost full or out of inodes; free space, grow the volume, or delete keys and compact"
+    )]
+    public static partial void DiskSpaceLow(ILogger logger, long missingBytes, long freeInodes);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "the disk has enough free space again")]
+    public static partial void DiskSpaceSufficient(ILogger logger);
+
+    /// <param name="mode">"periodic" or "revision".</param>
+    [LoggerMessage(Level = LogLevel.Information, Message = "starting auto {mode} compaction")]
+    public static partial void CompactionStarting(ILogger logger, string mode, long revision);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "compacting early because the history does not fit into memory; raise the memory limit, or lower"
+            + " --auto-compaction-retention"
+    )]
+    public static partial void CompactingEarly(ILogger logger, long stateBytesMax);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "completed auto {mode} compaction")]
+    public static partial void CompactionCompleted(ILogger logger, string mode, long revision, string took);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "failed auto {mode} compaction")]
+    public static partial void CompactionFailed(ILogger logger, string mode, long revision, string error);
+}

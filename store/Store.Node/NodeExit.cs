@@ -1,0 +1,18 @@
+using Store.Node.Bootstrap;
+using Store.Protocol;
+using Store.Storage;
+
+namespace Store.Node;
+
+/// <summary>Why a member stopped without being asked to.</summary>
+/// <param name="Message">One line that says what happened and what to do.</param>
+public sealed record NodeExit(ExitCode ExitCode, string Message)
+{
+    public static ExitCode CodeOf(Exception exception) =>
+        exception switch
+        {
+            ConfigurationException => ExitCode.InvalidConfiguration,
+            BootException boot => boot.ExitCode,
+            _ => StorageFaults.Classify(exception),
+        };
+}

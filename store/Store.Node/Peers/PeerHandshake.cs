@@ -1,0 +1,160 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Store.Raft;
+using Store.State;
+
+namespace Store.Node.Peers;
+
+/// <summary>What a connection between members carries. Bulk data has its own, so it never delays heartbeats.</summary>
+public enum PeerChannel : byte
+{
+    Messages = 1,
+    Requests = 2,
+    Snapshot = 3,
+}
+
+/// <summary>Why a member rejected a connection, or <see cref="Accepted"/>. The names are on the wire.</summary>
+enum HandshakeResult : byte
+{
+    Accepted = 0,
+    ClusterIdMismatch = 1,
+
+    /// <summary>The member that responded is not the one that the caller wants.</summary>
+    UnknownMember = 2,
+
+    /// <summary>The caller was removed from the cluster and may never come back.</summary>
+    RemovedMember = 3,
+    UnsupportedVersion = 4,
+
+    /// <summary>One of the two still has the data of the cluster from whose snapshot the other was restored.</summary>
+    FormerCluster = 5,
+}
+
+/// <summary>
+/// The HTTP/1.1 Upgrade request that opens every peer connection. After the response 101 the connection carries frames
+/// (<see cref="FrameBuffer"/>) in both directions.
+/// </summary>
+/// <remarks>
+/// The request is a WebSocket opening handshake (RFC 6455 §4), because many proxies and load balancers pass no other
+/// upgrade. The frames after it are not WebSocket frames: masking would add a pass over every byte, and proxies tunnel
+/// an upgraded connection without parsing it.
+/// </remarks>
+/// <param name="PeerUrls">The caller's. A lagging member dials them if its log does not name the caller yet.</param>
+/// <param name="Incarnation">The caller's <see cref="ClusterView.Incarnation"/>, or 0.</param>
+/// <param name="DialBackNonce">From the request that the caller responds to (<see cref="DialBackCoordinator"/>), or
+/// 0.</param>
+public sealed record PeerHandshake(
+    PeerChannel Channel,
+    ulong ClusterId,
+    NodeId From,
+    NodeId To,
+    IReadOnlyList<string> PeerUrls,
+    ulong Incarnation = 0,
+    ulong DialBackNonce = 0
+)
+{
+    /// <summary>Below etcd's prefix for peer traffic, which proxies may route by.</summary>
+    public const string Path = "/raft/connect";
+
+    /// <summary>The WebSocket subprotocol, which is the version of the peer protocol.</summary>
+    public const string Protocol = "storecluster-peer.v2";
+
+    const string ChannelHeader = "X-Peer-Channel",
+        ToHeader = "X-Raft-To",
+        UrlsHeader = "X-PeerURLs",
+        NonceHeader = "X-Peer-Dial-Back";
+
+    /// <param name="key">The value of Sec-WebSocket-Key: 16 random bytes in base64.</param>
+    public (string Name, string Value)[] Headers(string key) =>
+        [
+            .. PeerHeaders.Upgrade,
+            ("Sec-WebSocket-Version", "13"),
+            (PeerHeaders.Key, key),
+            .. PeerHeaders.Sender(ClusterId, From, Incarnation),
+            (ChannelHeader, Channel.ToString()),
+            (ToHeader, PeerHeaders.Hex(To.Value)),
+            (UrlsHeader, string.Join(',', PeerUrls.Select(Uri.EscapeDataString))),
+            (NonceHeader, PeerHeaders.Hex(DialBackNonce)),
+        ];
+
+    /// <summary>Null if a header is missing or malformed.</summary>
+    /// <param name="header">Returns the value of a request header, or null.</param>
+    public static PeerHandshake? Parse(Func<string, string?> header) =>
+        PeerHeaders.ParseSender(header) is var (clusterId, from, incarnation)
+        && PeerHeaders.ParseName<PeerChannel>(header(ChannelHeader)) is { } channel
+        && PeerHeaders.ParseHex(header(ToHeader)) is { } to
+        && PeerHeaders.ParseHex(header(NonceHeader)) is { } nonce
+            ? new(channel, clusterId, from, new(to), ParseUrls(header(UrlsHeader) ?? ""), incarnation, nonce)
+            : null;
+
+    static string[] ParseUrls(string list) =>
+        [.. list.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Uri.UnescapeDataString)];
+}
+
+/// <summary>A member's response to a <see cref="PeerHandshake"/>, with its own cluster, ID and incarnation.</summary>
+sealed record HandshakeResponse(HandshakeResult Result, ulong ClusterId, NodeId Member, ulong Incarnation)
+{
+    const string ResultHeader = "X-Peer-Result";
+
+    /// <param name="key">The request's Sec-WebSocket-Key.</param>
+    public (string Name, string Value)[] Headers(string key) =>
+        [
+            .. Result == HandshakeResult.Accepted
+                ? [.. PeerHeaders.Upgrade, ("Sec-WebSocket-Accept", AcceptOf(key))]
+                : new[] { ("Cache-Control", "no-store") },
+            .. PeerHeaders.Sender(ClusterId, Member, Incarnation),
+            (ResultHeader, Result.ToString()),
+        ];
+
+    /// <summary>Null if the response is not from a member.</summary>
+    /// <param name="header">Returns the value of a response header, or null.</param>
+    public static HandshakeResponse? Parse(Func<string, string?> header) =>
+        PeerHeaders.ParseSender(header) is var (clusterId, member, incarnation) && header(ResultHeader) is { } result
+            ? new(
+                PeerHeaders.ParseName<HandshakeResult>(result) ?? HandshakeResult.UnsupportedVersion,
+                clusterId,
+                member,
+                incarnation
+            )
+            : null;
+
+    [SuppressMessage("Security", "CA5350", Justification = "RFC 6455 prescribes SHA-1 here. It protects nothing.")]
+    static string AcceptOf(string key) =>
+        Convert.ToBase64String(SHA1.HashData(Encoding.ASCII.GetBytes(key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11")));
+}
+
+/// <summary>The headers that both sides of the handshake send. Numbers are hexadecimal, as in etcd.</summary>
+public static class PeerHeaders
+{
+    public const string Key = "Sec-WebSocket-Key",
+        Protocol = "Sec-WebSocket-Protocol",
+        Cluster = "X-Etcd-Cluster-ID";
+
+    const string From = "X-Server-From",
+        Incarnation = "X-Peer-Incarnation";
+
+    public static (string, string)[] Upgrade =>
+        [("Connection", "Upgrade"), ("Upgrade", "websocket"), (Protocol, PeerHandshake.Protocol)];
+
+    public static (string, string)[] Sender(ulong clusterId, NodeId member, ulong incarnation) =>
+        [(Cluster, Hex(clusterId)), (From, Hex(member.Value)), (Incarnation, Hex(incarnation))];
+
+    public static (ulong ClusterId, NodeId Member, ulong Incarnation)? ParseSender(Func<string, string?> header) =>
+        ParseHex(header(Cluster)) is { } clusterId
+        && ParseHex(header(From)) is { } member
+        && ParseHex(header(Incarnation)) is { } incarnation
+            ? (clusterId, new NodeId(member), incarnation)
+            : null;
+
+    public static string Hex(ulong number) => number.ToString("x", CultureInfo.InvariantCulture);
+
+    public static ulong? ParseHex(string? text) =>
+        ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : null;
+
+    public static T? ParseName<T>(string? text)
+        where T : struct, Enum => Enum.TryParse<T>(text, out var value) && Enum.GetName(value) == text ? value : null;
+}

@@ -1,0 +1,63 @@
+using Microsoft.Extensions.Logging;
+
+namespace Store.Node.Peers;
+
+static partial class PeerLog
+{
+    [LoggerMessage(Level = LogLevel.Information, Message = "peer became active")]
+    public static partial void PeerConnected(ILogger logger, string peerId);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "could not connect to peer")]
+    public static partial void PeerNotReached(ILogger logger, string peerId, string reason);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "a connection from a peer has ended")]
+    public static partial void PeerHungUp(ILogger logger, string peerId, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "a peer says what no member would say, and is not heard: it may be taken over, or somebody else"
+            + " speaks in its name; look at that member, and at who reaches the peer port"
+    )]
+    public static partial void PeerMessageRejected(ILogger logger, string peer, string reason, int suppressed);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "peer refused the connection")]
+    public static partial void PeerRefused(ILogger logger, string peer, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "refused a peer's connection")]
+    public static partial void PeerTurnedAway(ILogger logger, string peer, string reason, int suppressed);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "established TCP streaming connection with remote peer")]
+    public static partial void StreamEstablished(
+        ILogger logger,
+        string streamReaderType,
+        string localMemberId,
+        string remotePeerId
+    );
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "lost TCP streaming connection with remote peer")]
+    public static partial void StreamLost(
+        ILogger logger,
+        string streamReaderType,
+        string localMemberId,
+        string remotePeerId,
+        string error
+    );
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "peer became inactive (message send to peer failed)")]
+    public static partial void PeerInactive(ILogger logger, string peerId, string error);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "peer connections can be opened in only one direction")]
+    public static partial void PeerOneWay(ILogger logger, string remotePeerId, string blocked, string reason);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "peer connections can be opened in both directions again")]
+    public static partial void PeerTwoWay(ILogger logger, string remotePeerId);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "prober detected unhealthy status")]
+    public static partial void PeerUnhealthy(
+        ILogger logger,
+        string roundTripperName,
+        string remotePeerId,
+        string rtt,
+        string error
+    );
+}

@@ -1,0 +1,164 @@
+using System.Collections.Concurrent;
+using Store.Node.Configuration;
+using Store.Node.Maintenance;
+using Store.Node.Replication;
+using Store.Node.Versioning;
+using Store.Telemetry.Metrics;
+
+namespace Store.Node;
+
+/// <summary>Gauges that are read from the member's state on each scrape.</summary>
+public static class ReplicaMetrics
+{
+    public static void Observe(NodeOptions options, MemberIdentity identity, INode loop, Func<StoreSize> size)
+    {
+        var id = identity.MemberId.ToString();
+        MetricRegistry.Gauge(
+            "etcd_server_has_leader",
+            "Whether or not a leader exists. 1 is existence, 0 is not.",
+            () => loop.HasLeader ? 1 : 0
+        );
+        MetricRegistry.Gauge(
+            "etcd_server_is_leader",
+            "Whether or not this member is a leader. 1 if is, 0 otherwise.",
+            () => loop.IsLeader ? 1 : 0
+        );
+        MetricRegistry.Gauge(
+            "storecluster_replica_loop_stalled_seconds",
+            "Whole seconds for which the consensus and apply thread has been blocked. 0 while it is idle or working.",
+            () => (long)loop.Stalled.TotalSeconds
+        );
+        MetricRegistry.Gauge(
+            "etcd_server_is_learner",
+            "Whether or not this member is a learner. 1 if is, 0 otherwise.",
+            () => loop.IsLearner ? 1 : 0
+        );
+        MetricRegistry.Gauge(
+            "storecluster_log_recovery_phase",
+            "Recovery from lost log entries: 0 if none, 1 while waiting for a quorum, 2 while catching up.",
+            () => (long)loop.Status.Recovery
+        );
+        MetricRegistry.Gauge(
+            "etcd_server_proposals_committed_total",
+            "The total number of consensus proposals committed.",
+            () => loop.Status.Commit.Value
+        );
+        MetricRegistry.Gauge(
+            "etcd_server_proposals_applied_total",
+            "The total number of consensus proposals applied.",
+            () => loop.View.Applied.Value
+        );
+        MetricRegistry.Gauge("storecluster_memory_budget_bytes", "Memory that the member may use in total.", () =>
+            options.Memory.Bytes
+        );
+        MetricRegistry.Gauge(
+            "storecluster_memory_state_bytes",
+            "Estimated memory of the key index, leases, users and roles.",
+            () => loop.View.ResidentBytes
+        );
+        MetricRegistry.Gauge(
+            "storecluster_memory_state_limit_bytes",
+            "Limit for storecluster_memory_state_bytes. New keys and leases are rejected at seven eighths of it.",
+            () => options.Memory.State
+        );
+        MetricRegistry.Gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.", () =>
+            options.QuotaBytes
+        );
+        MetricRegistry.Gauge(
+            "etcd_mvcc_db_total_size_in_bytes",
+            "Total size of the underlying database physically allocated in bytes.",
+            () => size().AllocatedBytes
+        );
+        MetricRegistry.Gauge(
+            "etcd_mvcc_db_total_size_in_use_in_bytes",
+            "Total size of the underlying database logically in use in bytes.",
+            () => size().InUseBytes
+        );
+        MetricRegistry.Gauge(
+            "etcd_mvcc_db_open_read_transactions",
+            "The number of currently open read transactions",
+            () => 0
+        );
+        MetricRegistry.Gauge("etcd_debugging_mvcc_current_revision", "The current revision of store.", () =>
+            loop.View.Revision.Value
+        );
+        MetricRegistry.Gauge(
+            "etcd_debugging_mvcc_compact_revision",
+            "The revision of the last compaction in store.",
+            () => loop.View.Compacted.Value
+        );
+        MetricRegistry.Gauge("etcd_debugging_mvcc_keys_total", "Total number of keys.", () => loop.View.KeyCount);
+        MetricRegistry.Gauge(
+            "etcd_debugging_mvcc_total_put_size_in_bytes",
+            "The total size of put kv pairs seen by this member.",
+            () => loop.View.TotalPutBytes
+        );
+        MetricRegistry.Gauge("etcd_debugging_auth_revision", "The current revision of auth store.", () =>
+            loop.View.Auth.Revision
+        );
+        Constant(
+            "etcd_server_id",
+            "Server or member ID in hexadecimal format. 1 for 'server_id' label with current ID.",
+            ("server_id", id)
+        );
+        Constant(
+            "etcd_server_version",
+            "Which version is running. 1 for 'server_version' label with current version.",
+            ("server_version", ServerVersion.Etcd)
+        );
+        Constant(
+            "etcd_server_go_version",
+            "Which Go version server is running with. 1 for 'server_go_version' label with current version.",
+            ("server_go_version", $"dotnet{Environment.Version}")
+        );
+        Constant("storecluster_build_info", "The store's own version, always 1.", ("version", ServerVersion.Own));
+
+        MetricRegistry.Add(
+            "etcd_cluster_version",
+            "gauge",
+            "Which version is running. 1 for 'cluster_version' label with current cluster version",
+            () => ClusterVersion(loop)
+        );
+        var alarms = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
+        MetricRegistry.Add(
+            "etcd_debugging_server_alarms",
+            "gauge",
+            "Alarms for every member in cluster. 1 for 'server_id' label with current ID. 2 for 'alarm_type'"
+                + " label with type of this alarm",
+            () => Alarms(loop, alarms)
+        );
+        MetricRegistry.Add("etcd_network_known_peers", "gauge", "The current number of known peers.", () =>
+            KnownPeers(loop, id)
+        );
+    }
+
+    static void Constant(string name, string help, params (string, string)[] labels) =>
+        MetricRegistry.Add(name, "gauge", help, () => [new(Labels.Of(labels), 1)]);
+
+    static IEnumerable<Sample> ClusterVersion(INode loop) =>
+        loop.View.Cluster.Version is { Length: > 0 } version
+            ? [new(Labels.Of(("cluster_version", version[..version.LastIndexOf('.')])), 1)]
+            : [];
+
+    /// <param name="told">The labels of every alarm that was seen here. One that is gone stays with 0, as in
+    /// etcd.</param>
+    static IEnumerable<Sample> Alarms(INode loop, ConcurrentDictionary<string, bool> told)
+    {
+        var raised = loop
+            .View.Cluster.Alarms.Select(alarm =>
+                Labels.Of(
+                    ("server_id", alarm.MemberID.ToString("x")),
+                    ("alarm_type", alarm.Alarm.ToString().ToUpperInvariant())
+                )
+            )
+            .ToHashSet(StringComparer.Ordinal);
+        foreach (var labels in raised)
+            told.TryAdd(labels, true);
+        return told.Keys.Select(labels => new Sample(labels, raised.Contains(labels) ? 1 : 0));
+    }
+
+    static IEnumerable<Sample> KnownPeers(INode loop, string local) =>
+        loop
+            .View.Cluster.Members.Keys.Select(id => id.ToString())
+            .Select(id => new Sample(Labels.Of(("Local", local), ("Remote", id)), 1));
+}

@@ -1,0 +1,45 @@
+using Microsoft.Extensions.Logging;
+using Store.Protocol.Etcdserverpb;
+using Store.Raft;
+using Store.State;
+
+namespace Store.Node.Replication;
+
+/// <summary>
+/// Logs changes of members, alarms and the cluster version with etcd's messages, on the replica thread.
+/// </summary>
+sealed class ClusterChangeLogger(ulong clusterId, NodeId self, ILogger logger)
+{
+    ClusterView previous = ClusterView.Empty;
+
+    public void LogChanges(ClusterView cluster)
+    {
+        if (ReferenceEquals(cluster, previous))
+            return;
+        var before = previous;
+        previous = cluster;
+        var id = clusterId.ToString("x");
+        foreach (var member in cluster.Members.Values)
+        {
+            if (!before.Members.TryGetValue(member.Id, out var known))
+                ReplicationLog.MemberAdded(logger, id, member.Id.ToString(), member.PeerUrls, member.IsLearner);
+            else if (known.IsLearner && !member.IsLearner)
+                ReplicationLog.MemberPromoted(logger, id, member.Id.ToString());
+            else if (!known.PeerUrls.SequenceEqual(member.PeerUrls, StringComparer.Ordinal))
+                ReplicationLog.MemberUpdated(logger, id, self.ToString(), member.Id.ToString(), member.PeerUrls);
+        }
+        foreach (var gone in before.Members.Values.Where(member => !cluster.Members.ContainsKey(member.Id)))
+            ReplicationLog.MemberRemoved(logger, id, gone.Id.ToString(), gone.PeerUrls);
+        foreach (var alarm in cluster.Alarms.Except(before.Alarms))
+            ReplicationLog.AlarmRaised(logger, NameOf(alarm), new NodeId(alarm.MemberID).ToString());
+        foreach (var alarm in before.Alarms.Except(cluster.Alarms))
+            ReplicationLog.AlarmDisarmed(logger, NameOf(alarm), new NodeId(alarm.MemberID).ToString());
+        if (cluster.Version == before.Version)
+            return;
+        if (before.Version.Length == 0)
+            ReplicationLog.ClusterVersionSet(logger, id, cluster.Version);
+        ReplicationLog.ClusterVersionUpdated(logger, cluster.Version);
+    }
+
+    static string NameOf(AlarmMember alarm) => alarm.Alarm.ToString().ToUpperInvariant();
+}

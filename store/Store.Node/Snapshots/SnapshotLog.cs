@@ -1,0 +1,28 @@
+using Microsoft.Extensions.Logging;
+
+namespace Store.Node.Snapshots;
+
+static partial class SnapshotLog
+{
+    [LoggerMessage(Level = LogLevel.Information, Message = "sending snapshot")]
+    public static partial void SnapshotSending(ILogger logger, string peer, ulong index);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "sent snapshot")]
+    public static partial void SnapshotSent(
+        ILogger logger,
+        string peer,
+        ulong index,
+        long bytes,
+        int rounds,
+        long tookMs
+    );
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "failed to send snapshot")]
+    public static partial void SnapshotNotSent(ILogger logger, string peer, ulong index, string reason);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "received snapshot")]
+    public static partial void SnapshotReceived(ILogger logger, string peer, ulong index);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "could not receive snapshot")]
+    public static partial void SnapshotNotReceived(ILogger logger, string peer, string reason);
+}

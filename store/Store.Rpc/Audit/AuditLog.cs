@@ -1,0 +1,77 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Store.Node.Memory;
+using Store.Protocol;
+using Store.Telemetry.Logging;
+
+namespace Store.Rpc.Audit;
+
+/// <summary>
+/// Who did what to which keys, when, from where and with what result: one JSON object a line, for every call of gRPC
+/// and of the gateway, and for everything that was refused. A call writes its line into memory and goes on; one thread
+/// brings what has gathered to the file.
+/// </summary>
+/// <remarks>
+/// The audit log fails open: if the output is blocked or too slow, events are dropped and requests continue, because a
+/// full log disk must not take the store down. A notice in the log and storecluster_audit_events_dropped_total report
+/// the number of dropped events.
+/// </remarks>
+public sealed class AuditLog : IAsyncDisposable
+{
+    readonly QueuedOutput output;
+    readonly TimeProvider time;
+
+    AuditLog(AuditLevel level, LogOutput output, TimeProvider time, MemoryBudget memory)
+    {
+        (Level, this.time) = (level, time);
+        this.output = new(output, (int)memory.AuditQueue, AuditMetrics.Dropped, dropped =>
+            Encoding.UTF8.GetBytes($"{{\"time\":\"{Now:O}\",\"dropped\":{dropped}}}\n")
+        );
+    }
+
+    public AuditLevel Level { get; }
+
+    /// <summary>Null where there is to be none.</summary>
+    /// <exception cref="ConfigurationException">The file cannot be written.</exception>
+    public static AuditLog? Open(AuditOptions? options, TimeProvider time, MemoryBudget memory) =>
+        options is null
+            ? null
+            : new(
+                options.Level,
+                options.Path == "-"
+                    ? StandardStream.Output
+                    : LogFile.OpenPrivate(options.Path, options.Rotation, time, "--audit-log-path"),
+                time,
+                memory
+            );
+
+    public static AuditLog To(AuditLevel level, LogOutput output, TimeProvider time) =>
+        new(level, output, time, MemoryBudget.Default);
+
+    /// <inheritdoc cref="AuditedCall"/>
+    public AuditedCall Begin(HttpContext http, bool isViaGateway = false, bool managesAuth = false)
+    {
+        var call = new AuditedCall(this, http, time.GetTimestamp(), isViaGateway, managesAuth);
+        http.Features.Set(call);
+        return call;
+    }
+
+    public AuditLimiter Limiter => field ??= new(this, time);
+
+    public DateTimeOffset Now => time.GetUtcNow();
+
+    public TimeSpan Since(long start) => time.GetElapsedTime(start);
+
+    /// <inheritdoc cref="QueuedOutput.Write"/>
+    public void Add(ReadOnlySpan<byte> line) => output.Write(line);
+
+    /// <inheritdoc cref="QueuedOutput.Flush"/>
+    public void Flush() => output.Flush();
+
+    /// <inheritdoc cref="QueuedOutput.Dispose"/>
+    public ValueTask DisposeAsync()
+    {
+        output.Dispose();
+        return ValueTask.CompletedTask;
+    }
+}

@@ -1,0 +1,175 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+using Store.Rpc.Audit;
+using Store.Rpc.SlowLog;
+using Store.State;
+
+namespace Store.Rpc.Calls;
+
+/// <summary>One row of the <see cref="MethodTable"/>: everything that the pipeline knows about an RPC.</summary>
+public abstract class RpcMethod
+{
+    /// <param name="name">The method's name in the .proto file that declares the request type.</param>
+    /// <param name="routes">The method's paths in the JSON gateway, below /v3/.</param>
+    protected RpcMethod(
+        string name,
+        MessageDescriptor request,
+        MethodType type,
+        AccessRule access,
+        MethodTraits traits,
+        ImmutableArray<string> routes
+    )
+    {
+        Descriptor = request
+            .File.Services.SelectMany(service => service.Methods)
+            .SingleOrDefault(method => method.Name == name && method.InputType == request && TypeOf(method) == type)
+            ?? throw new ArgumentException(
+                $"{request.File.Name} has no {type} method {name}({request.Name})",
+                nameof(name)
+            );
+        (Type, Access, Traits, Routes) = (type, access, traits, routes);
+        Path = $"/{Descriptor.Service.FullName}/{name}";
+        Flow = type == MethodType.Unary ? FlowClass.Limited : FlowClass.LongRunning;
+        // Retained unknown fields would take up to 65 times their encoded length.
+        Parser = request.Parser.WithDiscardUnknownFields(true);
+        Metrics = Has(MethodTraits.Unmetered) ? null : GrpcMetrics.Of(Descriptor, Has(MethodTraits.Timed));
+    }
+
+    public MethodDescriptor Descriptor { get; }
+
+    /// <summary>For example "/etcdserverpb.KV/Put".</summary>
+    public string Path { get; }
+
+    public MethodType Type { get; }
+
+    public bool IsDuplex => Type == MethodType.DuplexStreaming;
+
+    public AccessRule Access { get; }
+
+    public MethodTraits Traits { get; }
+
+    public ImmutableArray<string> Routes { get; }
+
+    public FlowClass Flow { get; init; }
+
+    public AuditPolicy Audit { get; init; }
+
+    /// <summary>Checks the encoded request, for messages whose decoded form can be much larger.</summary>
+    public Func<ReadOnlySequence<byte>, RpcCall, StoreError>? BeforeDecoding { get; init; }
+
+    /// <summary>Finds the key that the slow log shows.</summary>
+    public KeyFinder? SlowLogKey { get; init; }
+
+    public MessageParser Parser { get; }
+
+    public GrpcMetrics? Metrics { get; }
+
+    public bool Has(MethodTraits trait) => (Traits & trait) != MethodTraits.None;
+
+    /// <summary>Returns the permission to check for a request, or at the start of the call if that is null.</summary>
+    public RequiredAccess? RequiredAccessOf(IMessage? request) =>
+        request is null ? (IsDuplex ? Access.OfCall : null)
+        : Access.OfRequest is { } ofRequest ? ofRequest(request)
+        : IsDuplex ? null
+        : Access.OfCall;
+
+    public RpcResult Denial(StoreError error) =>
+        Has(MethodTraits.UntypedErrors) ? ((RpcResult)error).AsUnknown() : error;
+
+    public abstract RpcResult Check(IMessage request);
+
+    public abstract bool IsServedByLearners(IMessage? request);
+
+    public abstract AuditSubject? AuditSubjectOf(IMessage request);
+
+    public abstract ValueTask<RpcResult> InvokeAsync(RpcCall call);
+
+    static MethodType TypeOf(MethodDescriptor method) =>
+        (method.IsClientStreaming, method.IsServerStreaming) switch
+        {
+            (false, false) => MethodType.Unary,
+            (false, true) => MethodType.ServerStreaming,
+            (true, false) => MethodType.ClientStreaming,
+            _ => MethodType.DuplexStreaming,
+        };
+}
+
+/// <summary>The columns that depend on the request.</summary>
+public abstract class RpcMethod<TRequest>(
+    string name,
+    MethodType type,
+    AccessRule access,
+    MethodTraits traits,
+    ImmutableArray<string> routes
+) : RpcMethod(name, new TRequest().Descriptor, type, access, traits, routes)
+    where TRequest : class, IMessage, new()
+{
+    /// <summary>Rejects a malformed request. As in etcd, this happens before authentication.</summary>
+    public Func<TRequest, RpcResult>? Validate { get; init; }
+
+    /// <summary>Selects the requests that learners serve, if they do not serve all.</summary>
+    public Func<TRequest, bool>? OnLearnersIf { get; init; }
+
+    /// <summary>What the audit log records. By default, the keys and the lease that the permission names.</summary>
+    public Func<TRequest, AuditSubject?>? Subject { get; init; }
+
+    public override RpcResult Check(IMessage request) => Validate?.Invoke((TRequest)request) ?? default;
+
+    public override bool IsServedByLearners(IMessage? request) =>
+        Has(MethodTraits.OnLearners) || (request is TRequest typed && OnLearnersIf?.Invoke(typed) == true);
+
+    public override AuditSubject? AuditSubjectOf(IMessage request) =>
+        Subject is not null ? Subject((TRequest)request)
+        : IsDuplex && Access.OfRequest is null ? null
+        : new(request, Access.OfRequest?.Invoke(request));
+}
+
+public sealed class Unary<TRequest>(
+    string name,
+    Func<TRequest, RpcCall, ValueTask<RpcResult>> handler,
+    AccessRule access,
+    MethodTraits traits,
+    params ImmutableArray<string> routes
+) : RpcMethod<TRequest>(name, MethodType.Unary, access, traits, routes)
+    where TRequest : class, IMessage, new()
+{
+    public override ValueTask<RpcResult> InvokeAsync(RpcCall call) => handler((TRequest)call.Request!, call);
+}
+
+/// <summary>A method with one request and many responses. Its handler fails with an <see
+/// cref="RpcException"/>.</summary>
+public sealed class ServerStream<TRequest>(
+    string name,
+    Func<TRequest, IServerStreamWriter<IMessage>, RpcCall, Task> handler,
+    AccessRule access,
+    MethodTraits traits,
+    params ImmutableArray<string> routes
+) : RpcMethod<TRequest>(name, MethodType.ServerStreaming, access, traits, routes)
+    where TRequest : class, IMessage, new()
+{
+    public override async ValueTask<RpcResult> InvokeAsync(RpcCall call)
+    {
+        await handler((TRequest)call.Request!, call.Stream!, call);
+        return default;
+    }
+}
+
+/// <summary>A method with many requests and responses. Its handler fails with an <see cref="RpcException"/>.</summary>
+public sealed class Duplex<TRequest>(
+    string name,
+    Func<RequestStream<TRequest>, IServerStreamWriter<IMessage>, RpcCall, Task> handler,
+    AccessRule access,
+    MethodTraits traits,
+    params ImmutableArray<string> routes
+) : RpcMethod<TRequest>(name, MethodType.DuplexStreaming, access, traits, routes)
+    where TRequest : class, IMessage, new()
+{
+    public override async ValueTask<RpcResult> InvokeAsync(RpcCall call)
+    {
+        await handler(new(call), call.Stream!, call);
+        return default;
+    }
+}

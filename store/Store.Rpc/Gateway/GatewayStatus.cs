@@ -1,0 +1,50 @@
+using System.Text.Json;
+using Grpc.Core;
+using Microsoft.AspNetCore.WebUtilities;
+
+namespace Store.Rpc.Gateway;
+
+/// <summary>gRPC's status as the gateway tells it: with the fields of etcd 3.6, and with those of 3.4 and 3.5, which
+/// Patroni and APISIX read.</summary>
+static class GatewayStatus
+{
+    /// <summary>grpc-gateway's table.</summary>
+    public static int HttpCode(StatusCode code) =>
+        code switch
+        {
+            StatusCode.OK => 200,
+            StatusCode.Cancelled => 499,
+            StatusCode.InvalidArgument or StatusCode.FailedPrecondition or StatusCode.OutOfRange => 400,
+            StatusCode.Unauthenticated => 401,
+            StatusCode.PermissionDenied => 403,
+            StatusCode.NotFound => 404,
+            StatusCode.AlreadyExists or StatusCode.Aborted => 409,
+            StatusCode.ResourceExhausted => 429,
+            StatusCode.Unimplemented => 501,
+            StatusCode.Unavailable => 503,
+            StatusCode.DeadlineExceeded => 504,
+            _ => 500,
+        };
+
+    public static void Write(Utf8JsonWriter json, Status status)
+    {
+        json.WriteStartObject();
+        json.WriteString("error", status.Detail);
+        json.WriteNumber("code", (int)status.StatusCode);
+        json.WriteString("message", status.Detail);
+        json.WriteEndObject();
+    }
+
+    /// <summary>What a stream has under "error".</summary>
+    public static void WriteOfStream(Utf8JsonWriter json, Status status)
+    {
+        var httpCode = HttpCode(status.StatusCode);
+        json.WriteStartObject();
+        json.WriteNumber("grpc_code", (int)status.StatusCode);
+        json.WriteNumber("http_code", httpCode);
+        json.WriteNumber("code", (int)status.StatusCode);
+        json.WriteString("message", status.Detail);
+        json.WriteString("http_status", ReasonPhrases.GetReasonPhrase(httpCode));
+        json.WriteEndObject();
+    }
+}

@@ -1,0 +1,83 @@
+using System.Collections.Immutable;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Store.Net.Connections;
+using Store.Rpc.Audit;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.Rpc.Transports;
+using Store.Rpc.Wire;
+
+namespace Store.Rpc.Http;
+
+/// <summary>The entry point for all requests on client and metrics ports. It finds the method or the HTTP route, and
+/// rejects whatever the connection's <see cref="Listener"/> does not serve.</summary>
+public sealed class RequestRouter(
+    MethodTable methods,
+    GrpcEndpoint grpc,
+    ImmutableArray<HttpRoute> routes,
+    HttpPolicyMiddleware policy,
+    AuditLog? audit
+)
+{
+    public Task InvokeAsync(HttpContext http)
+    {
+        http.Features.Get<ClientConnection>()?.Begin();
+        var listener = http.Features.GetRequiredFeature<Listener>();
+        if (!GrpcHeaders.IsGrpc(http.Request))
+            return ServeHttpAsync(http, listener);
+        if (listener.Serves(Endpoints.Rpcs) && methods.Find(http.Request.Path.Value!) is { } method)
+            return grpc.ServeAsync(new(http, method));
+
+        var status = new Status(StatusCode.Unimplemented, WhyUnimplemented(http.Request.Path.Value!, listener));
+        GrpcHeaders.WriteError(http, status);
+        audit?.Begin(http).WriteCompleted(status);
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Uses the wording of grpc-go.</summary>
+    string WhyUnimplemented(string path, Listener listener)
+    {
+        if (!listener.Serves(Endpoints.Rpcs))
+            return $"no gRPC is served at --{listener.Flag}; see --{Listener.GrpcClients.Flag}";
+        var (service, name) = path.Split('/') is [_, var first, var second] ? (first, second) : (path, "");
+        return methods.Methods.Any(method => method.Descriptor.Service.FullName == service)
+            ? $"unknown method {name} for service {service}"
+            : $"unknown service {service}";
+    }
+
+    async Task ServeHttpAsync(HttpContext http, Listener listener)
+    {
+        var route = routes.FirstOrDefault(route => route.Matches(http.Request.Path.Value!));
+        // Probes are public and frequent, so they are not audited even if they fail.
+        var audited = route?.Group == Endpoints.Probes ? null : audit?.Begin(http);
+        try
+        {
+            if (route is not null && listener.Serves(route.Group))
+                await ServeRouteAsync(http, listener, route);
+            else if (listener.Groups == Endpoints.Rpcs)
+                await PlainResponse.WriteAsync(
+                    http,
+                    StatusCodes.Status404NotFound,
+                    PlainResponse.Text,
+                    $"only gRPC is served here; see --{Listener.HttpClients.Flag}\n"
+                );
+            else
+                await policy.InvokeAsync(http, PlainResponse.NotFoundAsync);
+        }
+        finally
+        {
+            audited?.WriteIfRejected();
+        }
+    }
+
+    Task ServeRouteAsync(HttpContext http, Listener listener, HttpRoute route)
+    {
+        RequestDelegate serve = http => policy.InvokeAsync(http, route.Handler);
+        var activity = http.Features.GetRequiredFeature<ConnectionSlot>().Use;
+        return route.IsPublic || listener == Listener.Debug
+            ? activity.ServeAsync(http, serve)
+            : activity.ServeAsync(http, http => policy.RequireRootAsync(http, serve));
+    }
+}

@@ -1,0 +1,36 @@
+using Store.Rpc.Audit;
+using Store.Rpc.Calls;
+
+namespace Store.Rpc.Pipeline;
+
+/// <summary>Writes the audit log's lines for a call, including one that a later stage rejects.</summary>
+/// <param name="log">Null if auditing is disabled.</param>
+sealed class AuditStage(AuditLog? log) : RpcStage
+{
+    public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
+    {
+        if (log is not null && call.Method.Audit != AuditPolicy.None)
+            call.Audit = log.Begin(call.Http, call.IsViaGateway, call.Method.Has(MethodTraits.ManagesAuth));
+        return default;
+    }
+
+    public override void OnRequestChecked(RpcCall call, RpcResult result)
+    {
+        if (call is not { Audit: { } audit, Request: { } request, Method: var method })
+            return;
+        if (method.AuditSubjectOf(request) is not { } subject)
+            return;
+        if (method.Audit == AuditPolicy.EachRequest)
+        {
+            audit.WriteStarted(subject, result.Status);
+            return;
+        }
+        // A duplex stream is recorded with its last request: a line for each lease renewal would flood the log.
+        audit.Subject = subject;
+        // The client decides how long a server stream lasts, so its start is recorded as well.
+        if (call.Stream is not null && !method.IsDuplex && !result.Failed)
+            audit.WriteStarted(subject, result.Status);
+    }
+
+    public override void OnEnd(RpcCall call) => call.Audit?.WriteCompleted(call.Status);
+}

@@ -1,0 +1,28 @@
+using Store.Rpc.Calls;
+using Store.Rpc.Security;
+using Store.State;
+
+namespace Store.Rpc.Pipeline;
+
+/// <summary>Sets <see cref="RpcCall.Credentials"/> from the token or the client certificate. A duplex stream is
+/// authenticated again for each request that needs a permission, because its token can expire.</summary>
+sealed class AuthenticationStage(AccessControl access) : RpcStage
+{
+    public override ValueTask<RpcResult> OnStartAsync(RpcCall call) =>
+        access.SetupRejection(call.Http) is { } rejection ? new(rejection) : OnRequestAsync(call);
+
+    public override ValueTask<RpcResult> OnRequestAsync(RpcCall call) =>
+        access.IsOff || !NeedsCaller(call) ? default : AuthenticateAsync(call);
+
+    static bool NeedsCaller(RpcCall call) =>
+        call.Method.IsDuplex
+            ? call.Method.RequiredAccessOf(call.Request) is not null
+            : call.Request is not null && call.Method.Access != AccessRule.Public;
+
+    async ValueTask<RpcResult> AuthenticateAsync(RpcCall call)
+    {
+        var caller = await access.AuthenticateAsync(call.Http);
+        call.Credentials = caller.Credentials;
+        return caller.Error == StoreError.None ? default : call.Method.Denial(caller.Error);
+    }
+}

@@ -1,0 +1,41 @@
+using Store.Rpc.Calls;
+using Store.Rpc.Security;
+using Store.State;
+
+namespace Store.Rpc.Pipeline;
+
+/// <summary>Checks the permission of the method's row. A stream ends when its caller loses a permission.</summary>
+sealed class AuthorizationStage(AccessControl access, int requestBytesMax) : RpcStage
+{
+    public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
+    {
+        if (call.Stream is not { } stream || call.Method.Access == AccessRule.Public)
+            return default;
+        stream.Authorization = access.Streams.Open();
+        stream.EndWhen(StoreError.AuthorizationRevoked, stream.Authorization.Revoked);
+        return OnRequestAsync(call);
+    }
+
+    public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
+    {
+        // A stream needs a grant even while authentication is disabled, so that enabling it ends the stream.
+        if ((access.IsOff && call.Stream is null) || call.Method.RequiredAccessOf(call.Request) is not { } required)
+            return default;
+        // etcd rejects an oversized proposal before it checks permissions.
+        if (call.RequestBytes > requestBytesMax && call.Method.Has(MethodTraits.Writes) && !required.OnlyReads)
+            return new(call.Method.Denial(StoreError.RequestTooLarge));
+        return AuthorizeAsync(call, required);
+    }
+
+    public override RpcResult OnResponse(RpcCall call, RpcResult response) =>
+        access.IsOutdated(call.Credentials) && call.Method.RequiredAccessOf(call.Request) is { } required
+            ? access.Recheck(call, required, response)
+            : response;
+
+    async ValueTask<RpcResult> AuthorizeAsync(RpcCall call, RequiredAccess required) =>
+        call.Admit(await access.AuthorizeAsync(call.Http, call.Credentials, required))
+            is not StoreError.None
+                and var error
+            ? call.Method.Denial(error)
+            : default;
+}

@@ -1,0 +1,40 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Store.Rpc.Calls;
+using Store.State;
+
+namespace Store.Rpc.Pipeline;
+
+/// <summary>Decodes the request, once, for all later stages and the handler.</summary>
+sealed class DecodingStage : RpcStage
+{
+    public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
+    {
+        try
+        {
+            var error = call.Method.BeforeDecoding?.Invoke(call.Payload, call) ?? StoreError.None;
+            if (error == StoreError.None)
+                call.Request = call.Method.Parser.ParseFrom(call.Payload);
+            return new(error);
+        }
+        catch (InvalidProtocolBufferException exception)
+        {
+            return new(Malformed(call, exception));
+        }
+        finally
+        {
+            call.Payload = default;
+            call.Http.Request.BodyReader.AdvanceTo(call.PayloadEnd);
+            call.PayloadEnd = default;
+        }
+    }
+
+    /// <summary>grpc-go words this error differently for unary calls and streams.</summary>
+    public static Status Malformed(RpcCall call, Exception exception) =>
+        new(
+            StatusCode.Internal,
+            call.Stream is null
+                ? "grpc: error unmarshalling request: " + exception.Message
+                : "grpc: failed to unmarshal the received message: " + exception.Message
+        );
+}

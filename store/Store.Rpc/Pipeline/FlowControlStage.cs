@@ -1,0 +1,104 @@
+using Microsoft.AspNetCore.Http;
+using Store.Node.Replication;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.Rpc.Wire;
+using Store.State;
+
+namespace Store.Rpc.Pipeline;
+
+/// <summary>Charges a call's memory to its client, and makes the request wait for the request limiter.</summary>
+sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
+{
+    public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
+    {
+        // For the gateway, the outer HTTP request already marks the connection as active.
+        if (!call.IsViaGateway)
+            call.Connection?.Use.Begin();
+        // Any client can open streams, so a stream is pending until its first request is authenticated.
+        if (call.Stream is not null)
+            call.Pending = ClientConnection.BeginPartialRequest(call.Http);
+        var bytes = call.Stream is null ? ConnectionMemory.CallBytes : StreamBytes(call.Http.Request.Headers);
+        var use = call.Method.Flow == FlowClass.LongRunning ? MemoryUse.LongLived : MemoryUse.Request;
+        return call.TryCharge(bytes, use) ? default : new(StoreError.TooManyRequests);
+    }
+
+    /// <summary>The permit is taken only when the message is complete. Otherwise a client that never finishes its
+    /// requests could block all others with the same name.</summary>
+    public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
+    {
+        var bytes = call.RequestBytes;
+        if (call.Stream is null)
+            call.Charge(IsChargedInFull(call) ? bytes : Math.Min(bytes, GrpcFrame.SmallMessageBytes));
+        // Without a leader most requests only wait, and those that can be served must not queue behind them.
+        if (call.Method.Flow != FlowClass.Limited || !node.HasLeader)
+            return default;
+        var (client, cost) = (call.Client, FlowController.RequestCost(bytes));
+        if (!flow.Requests.TryAcquire(client, cost, out var permit))
+            return flow.Requests.IsQueueFull(client) ? new(StoreError.TooManyRequests) : WaitAsync(call, cost);
+        HoldUntilSent(call, permit);
+        return default;
+    }
+
+    public override void OnRequestChecked(RpcCall call, RpcResult result)
+    {
+        if (call.Stream is null || !node.View.Auth.Enabled || (!result.Failed && !call.Credentials.IsNobody))
+            EndPending(call);
+        // A large request keeps its reservation for as long as nothing else bounds its memory.
+        if (
+            call.Permit is not null
+            || call.Method.IsDuplex
+            || IsChargedInFull(call)
+            || call.RequestBytes <= GrpcFrame.SmallMessageBytes
+        )
+            EndIncoming(call);
+    }
+
+    public override void OnEnd(RpcCall call)
+    {
+        EndPending(call);
+        EndIncoming(call);
+        call.ReleaseCharges();
+        if (!call.IsViaGateway)
+            call.Connection?.Use.End();
+    }
+
+    static bool IsChargedInFull(RpcCall call) => call.Stream is null && call.Method.Flow == FlowClass.LongRunning;
+
+    /// <summary>An open stream keeps its headers as strings.</summary>
+    static long StreamBytes(IHeaderDictionary headers) =>
+        ConnectionMemory.CallBytes * 3 / 2
+        + headers.Sum(header => sizeof(char) * (header.Key.Length + header.Value.Sum(value => value?.Length ?? 0)));
+
+    async ValueTask<RpcResult> WaitAsync(RpcCall call, long cost)
+    {
+        HoldUntilSent(call, await call.AcquireAsync(flow.Requests, cost));
+        return default;
+    }
+
+    /// <summary>A large response that the client does not read counts as much as a running request.</summary>
+    static void HoldUntilSent(RpcCall call, FairLimiter.Permit permit)
+    {
+        call.Permit = permit;
+        call.Http.Response.OnCompleted(
+            static call =>
+            {
+                ((RpcCall)call).Permit?.Dispose();
+                return Task.CompletedTask;
+            },
+            call
+        );
+    }
+
+    static void EndPending(RpcCall call)
+    {
+        call.Pending?.Dispose();
+        call.Pending = null;
+    }
+
+    static void EndIncoming(RpcCall call)
+    {
+        call.Incoming?.Dispose();
+        call.Incoming = null;
+    }
+}

@@ -1,0 +1,109 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Store.Node.Replication;
+using Store.Rpc.Audit;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.Rpc.Security;
+using Store.Rpc.SlowLog;
+
+namespace Store.Rpc.Pipeline;
+
+/// <summary>The settings of the request pipeline.</summary>
+/// <param name="RequestBytesMax">The limit for a request that becomes a log entry.</param>
+/// <param name="MessageBytesMax">The limit for any message.</param>
+/// <param name="Stopping">Canceled when the server shuts down, which ends all streams.</param>
+public sealed record PipelineOptions(
+    int RequestBytesMax,
+    int MessageBytesMax,
+    SlowLogOptions SlowLog,
+    CancellationToken Stopping
+);
+
+/// <summary>Runs every call through the same stages and then its handler, whichever transport it came from.</summary>
+public sealed class RpcPipeline(
+    PipelineOptions options,
+    INode node,
+    FlowController flow,
+    AccessControl access,
+    AuditLog? audit,
+    LeaderLossMonitor leaderLoss,
+    RunningRequests running,
+    ILogger logger
+)
+{
+    readonly RpcStage[] stages =
+    [
+        new TelemetryStage(node, running, new(options.SlowLog, TimeProvider.System, logger)),
+        new AuditStage(audit),
+        new FlowControlStage(node, flow),
+        new DecodingStage(),
+        new PreconditionStage(node, leaderLoss, options.Stopping),
+        new AuthenticationStage(access),
+        new AuthorizationStage(access, options.RequestBytesMax),
+    ];
+
+    readonly RequestReader reader = new(flow, options.MessageBytesMax);
+    readonly ExceptionMapping exceptions = new(node, logger);
+
+    /// <summary>Serves a streaming call, and sets its <see cref="RpcCall.Status"/>.</summary>
+    public Task RunAsync(RpcCall call, IServerStreamWriter<IMessage> responses, ServerCallContext context)
+    {
+        call.Stream = new(context, responses, call.Method.Metrics, token => ReceiveAsync(call, token));
+        return RunAsync(call, sendResponse: null);
+    }
+
+    /// <summary>Serves a call, and sets its <see cref="RpcCall.Status"/>.</summary>
+    /// <param name="sendResponse">Sends the response of a unary call.</param>
+    public async Task RunAsync(RpcCall call, Func<RpcCall, RpcResult, ValueTask>? sendResponse)
+    {
+        var started = 0;
+        RpcResult result = default;
+        try
+        {
+            while (!result.Failed && started < stages.Length)
+                result = await stages[started++].OnStartAsync(call);
+            // The handler of a duplex stream receives its requests one by one.
+            if (!result.Failed && !call.Method.IsDuplex)
+                result = await ReceiveAsync(call, call.Stream?.Ended ?? default);
+            if (!result.Failed)
+                result = await call.Method.InvokeAsync(call);
+            if (sendResponse is not null)
+            {
+                for (var i = stages.Length - 1; i >= 0 && !result.Failed; i--)
+                    result = stages[i].OnResponse(call, result);
+                if (!result.Failed)
+                    await sendResponse(call, result);
+            }
+            call.Status = result.Status;
+        }
+        catch (Exception exception)
+        {
+            call.Status = exceptions.Handle(call, exception);
+        }
+
+        result.Release();
+        if (call.Stream is not null)
+            await call.Stream.DisposeAsync();
+        while (started > 0)
+            stages[--started].OnEnd(call);
+    }
+
+    /// <summary>Reads and checks the next request. <see cref="RpcCall.Request"/> is null at the end of a duplex
+    /// stream.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    async ValueTask<RpcResult> ReceiveAsync(RpcCall call, CancellationToken cancellationToken)
+    {
+        // An idle stream must not keep its last request in memory.
+        call.Request = null;
+        if (await reader.ReadAsync(call, cancellationToken) is not { } result)
+            return default;
+        for (var i = 0; i < stages.Length && !result.Failed; i++)
+            result = await stages[i].OnRequestAsync(call);
+        foreach (var stage in stages)
+            stage.OnRequestChecked(call, result);
+        return result;
+    }
+}

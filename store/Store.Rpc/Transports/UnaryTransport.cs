@@ -1,0 +1,58 @@
+using System.Buffers;
+using Google.Protobuf;
+using Grpc.Core;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.Rpc.Pipeline;
+using Store.Rpc.SlowLog;
+using Store.Rpc.Wire;
+
+namespace Store.Rpc.Transports;
+
+/// <summary>
+/// Writes unary responses directly to Kestrel's pipe. Grpc.AspNetCore needs at least 20 % more CPU per request, and
+/// buffers a whole response (decisions.md).
+/// </summary>
+/// <remarks>grpc-timeout is left to the client, which resets the stream. The request timeout bounds all
+/// waits.</remarks>
+sealed class UnaryTransport(RpcPipeline pipeline, SendTimeout timeout)
+{
+    readonly Func<RpcCall, RpcResult, ValueTask> send = (call, response) => SendAsync(call, response, timeout);
+
+    public async Task ServeAsync(RpcCall call)
+    {
+        await pipeline.RunAsync(call, send);
+        if (call.Status.StatusCode == StatusCode.OK)
+            GrpcHeaders.WriteSuccess(call.Http);
+        // A status cannot follow an incomplete message.
+        else if (call.Http.Response.ContentType is not null)
+            call.Http.Abort();
+        else
+            GrpcHeaders.WriteError(call.Http, call.Status);
+    }
+
+    static async ValueTask SendAsync(RpcCall call, RpcResult response, SendTimeout timeout)
+    {
+        var size = response.Encoded?.SizeBytes ?? response.Message!.CalculateSize();
+        call.Trace?.Enter(RequestSteps.Sending);
+        call.Trace?.ResponseBytes = size;
+        if (size > int.MaxValue)
+            throw new RpcException(
+                new(
+                    StatusCode.ResourceExhausted,
+                    $"grpc: trying to send message larger than max ({size} vs. {int.MaxValue})"
+                )
+            );
+
+        call.Http.Response.ContentType = GrpcHeaders.ContentType;
+        var writer = call.Http.Response.BodyWriter;
+        GrpcFrame.WritePrefix(writer, size);
+        if (response.Encoded is { } encoded)
+            await encoded.WriteAsync(writer, timeout);
+        else
+            response.Message!.WriteTo((IBufferWriter<byte>)writer);
+        if (size > EncodedResponse.FlushBytes)
+            await timeout.FlushAsync(writer);
+        TrafficMetrics.SentBytes.Add(GrpcFrame.PrefixBytes + size);
+    }
+}

@@ -1,9 +1,0 @@
-using Microsoft.Extensions.Logging;
-
-namespace Store.Server;
-
-static partial class DiscoveryLog
-{
-    [LoggerMessage(Level = LogLevel.Warning, Message = "could not ask the discovery service; will try again")]
-    public static partial void DiscoveryUnreachable(ILogger logger, string endpoint, string error);
-}

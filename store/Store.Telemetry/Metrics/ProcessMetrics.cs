@@ -1,0 +1,102 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace Store.Telemetry.Metrics;
+
+/// <summary>What Prometheus' Go client reports of every process, from /proc: dashboards draw memory and descriptors
+/// from it.</summary>
+public static partial class ProcessMetrics
+{
+    const string Folder = "/proc/self";
+
+    /// <summary>Kernel clock ticks a second in /proc: fixed at 100 on every Linux that .NET runs on.</summary>
+    public const double TicksPerSecond = 100;
+
+    public static void Register()
+    {
+        // A chroot may have no /proc. The Go client omits these metrics there, too.
+        if (!Directory.Exists(Folder))
+            return;
+        var startTime = new DateTimeOffset(Process.GetCurrentProcess().StartTime).ToUnixTimeMilliseconds() / 1000.0;
+        var fdLimit = FileLimit;
+        var memoryLimit = Limit(AddressSpaceLimit);
+        MetricRegistry.Gauge("process_resident_memory_bytes", "Resident memory size in bytes.", () =>
+            Environment.WorkingSet
+        );
+        MetricRegistry.Gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", () =>
+            Field("/proc/self/statm", 0) * Environment.SystemPageSize
+        );
+        MetricRegistry.Gauge(
+            "process_virtual_memory_max_bytes",
+            "Maximum amount of virtual memory available in bytes.",
+            () => memoryLimit
+        );
+        MetricRegistry.Gauge("process_open_fds", "Number of open file descriptors.", OpenFiles);
+        MetricRegistry.Gauge("process_max_fds", "Maximum number of open file descriptors.", () => fdLimit);
+        MetricRegistry.Gauge(
+            "process_start_time_seconds",
+            "Start time of the process since unix epoch in seconds.",
+            () => startTime
+        );
+        MetricRegistry.Gauge("os_fd_used", "The number of used file descriptors.", OpenFiles);
+        MetricRegistry.Gauge("os_fd_limit", "The file descriptor limit.", () => fdLimit);
+        MetricRegistry.Counter(
+            "process_cpu_seconds_total",
+            "Total user and system CPU time spent in seconds.",
+            CpuSeconds
+        );
+        MetricRegistry.Counter(
+            "process_network_receive_bytes_total",
+            "Number of bytes received by the process over the network.",
+            () => NetworkBytes("InOctets")
+        );
+        MetricRegistry.Counter(
+            "process_network_transmit_bytes_total",
+            "Number of bytes sent by the process over the network.",
+            () => NetworkBytes("OutOctets")
+        );
+    }
+
+    /// <summary>
+    /// Of the process's network namespace, as Prometheus' Go client has it: two lines, names and numbers.
+    /// </summary>
+    static double NetworkBytes(string name)
+    {
+        var lines = File.ReadLines(Folder + "/net/netstat")
+            .Where(line => line.StartsWith("IpExt:", StringComparison.Ordinal))
+            .Select(line => line.Split(' '))
+            .ToArray();
+        return lines is [var names, var numbers] && Array.IndexOf(names, name) is > 0 and var column
+            ? double.Parse(numbers[column])
+            : 0;
+    }
+
+    public static double FileLimit => Limit(OpenFilesLimit);
+
+    static double OpenFiles() => Directory.EnumerateFileSystemEntries(Folder + "/fd").Count();
+
+    /// <summary>Fields 14 and 15 of stat, counted behind the command's name, which may hold spaces.</summary>
+    static double CpuSeconds()
+    {
+        var stat = File.ReadAllText(Folder + "/stat");
+        var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
+        return (double.Parse(fields[11]) + double.Parse(fields[12])) / TicksPerSecond;
+    }
+
+    static double Field(string file, int index) => double.Parse(File.ReadAllText(file).Split(' ')[index]);
+
+    /// <summary>The soft limit; for none the largest number that there is, as in Go.</summary>
+    static double Limit(int resource)
+    {
+        Span<ulong> limits = stackalloc ulong[2];
+        return GetLimit(resource, limits) == 0 ? limits[0] : ulong.MaxValue;
+    }
+
+    /// <summary>RLIMIT_NOFILE and RLIMIT_AS.</summary>
+    const int OpenFilesLimit = 7,
+        AddressSpaceLimit = 9;
+
+    /// <param name="limits">Receives the soft and the hard limit; <see cref="ulong.MaxValue"/> is unlimited.</param>
+    [LibraryImport("libc", EntryPoint = "getrlimit")]
+    private static partial int GetLimit(int resource, Span<ulong> limits);
+}

@@ -1,0 +1,51 @@
+using Store.Node.Configuration;
+using Store.Protocol;
+using Store.Telemetry.Logging;
+using static Store.Config.Flag;
+
+namespace Store.Config;
+
+/// <summary>The flags of automatic compaction.</summary>
+static class CompactionFlags
+{
+    public static readonly IReadOnlyList<Flag> All =
+    [
+        Text("auto-compaction-mode", "periodic", "'periodic' or 'revision'."),
+        Text(
+            "auto-compaction-retention",
+            "0",
+            "History to keep: a time ('1h', '5' hours) or a number of revisions; 0 is off."
+        ),
+    ];
+
+    /// <summary>A bare number means hours in the periodic mode, as in etcd.</summary>
+    public static (AutoCompactionMode Mode, TimeSpan Period, long Revisions) Read(FlagValues flags)
+    {
+        var mode = flags["auto-compaction-mode"].OneOf("periodic", "revision");
+        var text = flags["auto-compaction-retention"].Text;
+        var number = FlagSyntax.Number(text);
+        if (mode == "revision")
+        {
+            return number switch
+            {
+                null or < 0 => throw new ConfigurationException(
+                    $"--auto-compaction-retention must be a number of revisions in the revision mode, not '{text}'"
+                ),
+                0 => (AutoCompactionMode.Off, default, 0),
+                _ => (AutoCompactionMode.Revision, default, number.Value),
+            };
+        }
+
+        var maxHours = FlagValue.LongestPeriod.TotalHours;
+        if ((number is { } count ? count : GoDuration.Parse(text)?.TotalHours) > maxHours)
+            throw new ConfigurationException(
+                $"--auto-compaction-retention must be at most {maxHours:0}h (10 years), not '{text}'"
+            );
+        var period = number is { } hours and >= 0 ? TimeSpan.FromHours(hours) : GoDuration.Parse(text);
+        if (period is not { Ticks: >= 0 } time)
+            throw new ConfigurationException(
+                $"--auto-compaction-retention must be hours or a duration such as 30m, not '{text}'"
+            );
+        return time == TimeSpan.Zero ? (AutoCompactionMode.Off, default, 0) : (AutoCompactionMode.Periodic, time, 0);
+    }
+}

@@ -1,0 +1,161 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.Extensions.Logging;
+using Store.Node.Bootstrap;
+using Store.Node.Configuration;
+using Store.Protocol.Etcdserverpb;
+using Store.Raft;
+
+namespace Store.Discovery;
+
+/// <summary>
+/// etcd's v3 discovery: another etcd, or store, keeps the list. An operator has put the size under
+/// "/_etcd/registry/TOKEN/_config/size"; each member puts itself under ".../members/ID" as "name=url", and the first
+/// ones by create revision are the cluster.
+/// </summary>
+/// <remarks>Members look once a second rather than watch: it is a matter of seconds, once in a cluster's life, and a
+/// look needs no state that could be lost.</remarks>
+sealed class DiscoveryService(
+    DiscoveryOptions.Service options,
+    InitialMember self,
+    NodeId id,
+    TimeProvider time,
+    ILogger logger
+)
+{
+    static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    readonly string registry = $"/_etcd/registry/{options.Token}";
+
+    /// <summary>Returns when all members have registered.</summary>
+    /// <exception cref="BootException">The token is not there, or its cluster is full.</exception>
+    public async Task<ImmutableArray<InitialMember>> FindAsync(CancellationToken cancellationToken)
+    {
+        var lastError = "";
+        for (var attempt = 0; ; attempt++)
+        {
+            var endpoint = options.Endpoints[attempt % options.Endpoints.Length];
+            try
+            {
+                if (await PollAsync(endpoint, cancellationToken) is { } members)
+                    return members;
+            }
+            catch (RpcException exception) when (!cancellationToken.IsCancellationRequested)
+            {
+                if (lastError != exception.Status.Detail)
+                    DiscoveryLog.DiscoveryUnreachable(logger, endpoint.ToString(), lastError = exception.Status.Detail);
+            }
+
+            await Task.Delay(PollInterval, time, cancellationToken);
+        }
+    }
+
+    /// <summary>Null while some are missing.</summary>
+    async Task<ImmutableArray<InitialMember>?> PollAsync(Uri endpoint, CancellationToken cancellationToken)
+    {
+        using var channel = GrpcChannel.ForAddress(
+            endpoint,
+            new() { HttpHandler = options.Tls.CreateHandler(endpoint), DisposeHttpClient = true }
+        );
+        var credentials = await CredentialsAsync(channel, cancellationToken);
+        var kv = new KV.KVClient(channel);
+        var size = await SizeAsync(kv, credentials, cancellationToken);
+        var registered = await MembersAsync(kv, credentials, cancellationToken);
+        var key = $"{registry}/members/{id}";
+        var position = registered.FindIndex(member => member.Key == key);
+        if (position < 0 && registered.Count >= size)
+            throw new BootException(
+                $"discovery: cluster is full: {size} members have come to the token {options.Token} before;"
+                    + " take a new token, or join with --initial-cluster-state=existing"
+            );
+        if (position < 0)
+        {
+            var contents = string.Join(',', self.PeerUrls.Select(url => $"{self.Name}={url}"));
+            var put = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(contents) };
+            await kv.PutAsync(put, credentials, Deadline, cancellationToken);
+            registered = await MembersAsync(kv, credentials, cancellationToken);
+            position = registered.FindIndex(member => member.Key == key);
+        }
+
+        // Several may register for the last position at once: the create revision tells who was first.
+        if (position >= size)
+            throw new BootException(
+                $"discovery: cluster is full: the last place of the token {options.Token} went to another member"
+            );
+        return registered.Count < size
+            ? null
+            :
+            [
+                .. registered
+                    .Take(size)
+                    .Select(member => Parse(member.Value))
+                    .OrderBy(member => member.Name, StringComparer.Ordinal),
+            ];
+    }
+
+    DateTime Deadline => time.GetUtcNow().UtcDateTime + options.RequestTimeout;
+
+    async Task<Metadata> CredentialsAsync(GrpcChannel channel, CancellationToken cancellationToken)
+    {
+        if (options.User.Length == 0)
+            return [];
+        var request = new AuthenticateRequest { Name = options.User, Password = options.Password };
+        var answer = await new Auth.AuthClient(channel).AuthenticateAsync(request, null, Deadline, cancellationToken);
+        return new() { { "token", answer.Token } };
+    }
+
+    async Task<int> SizeAsync(KV.KVClient kv, Metadata credentials, CancellationToken cancellationToken)
+    {
+        var found = await kv.RangeAsync(
+            new() { Key = ByteString.CopyFromUtf8(registry + "/_config/size") },
+            credentials,
+            Deadline,
+            cancellationToken
+        );
+        if (found.Kvs is not [var entry])
+            throw new BootException(
+                $"discovery: size key not found: put the number of members under {registry}/_config/size first"
+            );
+        return
+            int.TryParse(entry.Value.ToStringUtf8(), NumberStyles.None, CultureInfo.InvariantCulture, out var size)
+            && size > 0
+            ? size
+            : throw new BootException(
+                $"discovery: size key is bad: {registry}/_config/size must be a number of members, not"
+                    + $" '{entry.Value.ToStringUtf8()}'"
+            );
+    }
+
+    async Task<List<(string Key, string Value)>> MembersAsync(
+        KV.KVClient kv,
+        Metadata credentials,
+        CancellationToken cancellationToken
+    )
+    {
+        var range = new RangeRequest
+        {
+            Key = ByteString.CopyFromUtf8(registry + "/members/"),
+            RangeEnd = ByteString.CopyFromUtf8(registry + "/members0"), // The character behind the slash.
+            SortTarget = RangeRequest.Types.SortTarget.Create,
+            SortOrder = RangeRequest.Types.SortOrder.Ascend,
+        };
+        var found = await kv.RangeAsync(range, credentials, Deadline, cancellationToken);
+        return [.. found.Kvs.Select(entry => (entry.Key.ToStringUtf8(), entry.Value.ToStringUtf8()))];
+    }
+
+    InitialMember Parse(string contents)
+    {
+        var parts = contents.Split(',').Select(part => part.Split('=', 2)).ToArray();
+        if (
+            parts.Any(part => part is not [{ Length: > 0 }, { Length: > 0 }])
+            || parts.Select(part => part[0]).Distinct(StringComparer.Ordinal).Count() != 1
+        )
+            throw new BootException(
+                $"discovery: a member under {registry}/members/ has told '{contents}', which is not name=url,..."
+            );
+        return new(parts[0][0], [.. parts.Select(part => part[1]).Order(StringComparer.Ordinal)]);
+    }
+}

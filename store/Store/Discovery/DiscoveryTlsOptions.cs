@@ -1,0 +1,27 @@
+using Store.Net.Certificates;
+using Store.Tls;
+
+namespace Store.Discovery;
+
+/// <summary>The TLS settings for --discovery-endpoints. Paths that are not configured are empty.</summary>
+public sealed record DiscoveryTlsOptions(string CertFile, string KeyFile, string CaFile, bool InsecureSkipVerify)
+{
+    public static readonly DiscoveryTlsOptions None = new("", "", "", InsecureSkipVerify: false);
+
+    /// <exception cref="Protocol.ConfigurationException">A file cannot be used.</exception>
+    public SocketsHttpHandler CreateHandler(Uri endpoint)
+    {
+        var certificate = PemFile
+            .Read("--discovery-cert", CertFile)
+            ?.WithKey(PemFile.Read("--discovery-key", KeyFile)!);
+        var trusted = PemFile.Read("--discovery-cacert", CaFile)?.Certificates();
+        return new()
+        {
+            SslOptions = TlsClient.Options(certificate, trusted is null ? null : () => trusted, server =>
+                server.IsValid || InsecureSkipVerify
+            ),
+            // An HTTP proxy does not forward plaintext gRPC.
+            UseProxy = endpoint.Scheme == Uri.UriSchemeHttps,
+        };
+    }
+}

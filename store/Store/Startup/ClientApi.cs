@@ -1,0 +1,175 @@
+using System.Collections.Immutable;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Store.Api;
+using Store.Api.Auth;
+using Store.Api.Clusters;
+using Store.Api.Concurrency;
+using Store.Api.Health;
+using Store.Api.Kv;
+using Store.Api.Leases;
+using Store.Api.Maintenance;
+using Store.Api.Methods;
+using Store.Api.Tokens;
+using Store.Api.Watches;
+using Store.Config;
+using Store.Debugging;
+using Store.History;
+using Store.History.WebConsole;
+using Store.Node.Replication;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.Rpc.Gateway;
+using Store.Rpc.Http;
+using Store.Rpc.Pipeline;
+using Store.Rpc.Security;
+using Store.Rpc.SlowLog;
+using Store.Rpc.Transports;
+using Store.Rpc.Wire;
+using Store.State;
+
+namespace Store.Startup;
+
+/// <summary>Wires up what a member serves to clients: the services, the method table, the pipeline and the HTTP
+/// routes.</summary>
+static class ClientApi
+{
+    static TimeProvider Time => TimeProvider.System;
+
+    public static RequestRouter Create(
+        ServerOptions options,
+        ServedMember member,
+        FlowController flow,
+        WebApplication host
+    )
+    {
+        var node = member.Loop;
+        var logger = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Store.Requests");
+        ITokens tokens = options.AuthTokens is { Key: { } key, SignedTimeToLive: var life }
+            ? new JsonWebTokens(node, key, life, Time)
+            : new SimpleTokens(node, options.AuthTokens.SimpleTimeToLive, options.Memory.Tokens, Time);
+        var access = new AccessControl(node, tokens, options.ClientTls.ClientCertAuth, options.AuthRequirement);
+        member.Audit?.Limiter.RequiresAuthentication = () => !access.IsOff || options.AuthRequirement is not null;
+        var leaderLoss = new LeaderLossMonitor(
+            () => node.ExpectsLeader,
+            TimeSpan.FromMilliseconds(options.ElectionTimeoutMs),
+            Time
+        );
+        host.Lifetime.ApplicationStopped.Register(leaderLoss.Dispose);
+
+        var table = new MethodTable(Methods(options, member, flow, access, tokens, logger));
+        var running = new RunningRequests();
+        var settings = new PipelineOptions(
+            options.RequestBytesMax,
+            options.MessageBytesMax,
+            options.Warnings,
+            host.Lifetime.ApplicationStopping
+        );
+        var pipeline = new RpcPipeline(settings, node, flow, access, member.Audit, leaderLoss, running, logger);
+        var grpc = new GrpcEndpoint(table, pipeline, flow.SendTimeout, host.Services);
+
+        var limits = new GatewayLimits(options.MessageBytesMax, TxnOperationCount.Most(options.TxnOperationsMax), flow);
+        ImmutableArray<HttpRoute> routes =
+        [
+            .. options.Http.Gateway ? WebRoutes(new(table, grpc, limits), host.Services) : [],
+            .. ProbeRoutes(new(node, options.RequestTimeout, logger), node),
+            .. new DebugPages(running, node).Routes,
+        ];
+        var guard = new CrossSiteGuard(options.Http, options.AdvertiseClientUrls.Select(url => new Uri(url)));
+        return new(table, grpc, routes, new(options.Http, guard, access), member.Audit);
+    }
+
+    public static ApiOptions OptionsOf(ServerOptions options) =>
+        new()
+        {
+            RequestBytesMax = options.RequestBytesMax,
+            MessageBytesMax = options.MessageBytesMax,
+            TxnOperationsMax = options.TxnOperationsMax,
+            QuotaBytes = options.QuotaBytes,
+            RequestTimeout = options.RequestTimeout,
+            WatchProgressInterval = options.WatchProgressInterval,
+            Memory = options.Memory,
+        };
+
+    public static PeerSecurityCheck PeerSecurityOf(ServerOptions options, INode node)
+    {
+        var open = options.ListenPeerUrls.FirstOrDefault(url =>
+            PeerSecurityCheck.IsOpen(url, options.PeerTls.AsksForCertificate)
+        );
+        return new(options.AllowsOpenPeers ? null : open, node);
+    }
+
+    static ImmutableArray<RpcMethod> Methods(
+        ServerOptions options,
+        ServedMember member,
+        FlowController flow,
+        AccessControl access,
+        ITokens tokens,
+        ILogger logger
+    )
+    {
+        var (identity, node, api) = (member.Identity, member.Loop, OptionsOf(options));
+        var feed = WatchFeed.Of(node);
+        var peers = PeerSecurityOf(options, node);
+        var kv = new KvService(api, identity, node, flow);
+        var leases = new LeaseService(identity, node, flow.Bytes.Responses);
+        var queue = new LockQueue(kv, leases, feed, access, flow, node);
+        var passwords = new PasswordHashing(options.BcryptCost, flow.Work.Passwords);
+        var auth = new AuthService(
+            identity,
+            node,
+            tokens,
+            passwords,
+            peers,
+            options.AuthRequirement is not null,
+            logger
+        );
+        var maintenance = new MaintenanceService(
+            api,
+            identity,
+            node,
+            member.Size,
+            member.LastWrite,
+            member.Defragment,
+            CompactionHashes.Of(node, Time),
+            flow
+        );
+        return
+        [
+            .. EtcdMethods.Rows(kv, new(node, identity, api, flow)),
+            .. EtcdMethods.Rows(new WatchService(feed, node, identity, api, Time, flow)),
+            .. EtcdMethods.Rows(leases),
+            .. EtcdMethods.Rows(new ClusterService(identity, node, peers)),
+            .. EtcdMethods.Rows(maintenance, new(node, identity, flow, logger)),
+            .. EtcdMethods.Rows(auth),
+            .. EtcdMethods.Rows(new LockService(queue), new(queue), new(queue, node, identity, flow)),
+            .. EtcdMethods.Rows(
+                new HealthService(node, EtcdMethods.Services.Select(service => service.FullName), Time)
+            ),
+            .. HistoryMethods.Create(api, identity, node, flow, access),
+        ];
+    }
+
+    static HttpRoute[] ProbeRoutes(HealthChecks health, INode node) =>
+        [
+            new("/health", Endpoints.Probes, health.HealthAsync),
+            new("/livez", Endpoints.Probes, health.LivezAsync),
+            new("/livez/", Endpoints.Probes, health.LivezAsync) { IsPrefix = true },
+            new("/readyz", Endpoints.Probes, health.ReadyzAsync),
+            new("/readyz/", Endpoints.Probes, health.ReadyzAsync) { IsPrefix = true },
+            new("/version", Endpoints.Probes, http => VersionEndpoint.ServeAsync(http, node)),
+            new("/metrics", Endpoints.Probes, MetricsEndpoint.ServeAsync),
+        ];
+
+    static HttpRoute[] WebRoutes(JsonGateway gateway, IServiceProvider services)
+    {
+        var serve = new ApplicationBuilder(services).UseWebSockets().Use(_ => gateway.ServeAsync).Build();
+        return
+        [
+            new(GatewayPaths.Prefix, Endpoints.Web, serve) { IsPrefix = true },
+            new(GatewayPaths.BetaPrefix, Endpoints.Web, serve) { IsPrefix = true },
+            .. ConsolePages.Routes,
+        ];
+    }
+}

@@ -1,0 +1,55 @@
+using Microsoft.Extensions.Logging;
+using Store.Config;
+using Store.Node.Replication;
+using Store.Rpc.Wire;
+using Store.State;
+using Store.Telemetry.Logging;
+
+namespace Store.Startup;
+
+/// <summary>
+/// A leader that stops gives its place to the follower that has the most of the log, so that the cluster is without a
+/// leader for one round trip and not for an election timeout.
+/// </summary>
+static class LeadershipHandover
+{
+    public static async Task RunAsync(ServerOptions options, INode loop, ILogger logger)
+    {
+        var status = loop.Status;
+        var (self, leader) = (status.Id.ToString(), status.Leader.ToString());
+        if (!loop.IsLeader)
+        {
+            StartupLog.TransferNotLeading(logger, self, leader);
+            return;
+        }
+        // Active is false for every follower for a moment after each quorum check.
+        var target = status
+            .Followers.Where(f => f is { Away: false, IsLearner: false })
+            .Where(f => !loop.View.Cluster.Diverged.Contains(f.Id))
+            .MaxBy(f => (f.Active, f.Match));
+        if (target is null)
+        {
+            if (status.Config.Voters.Count == 1)
+                StartupLog.TransferAlone(logger, self, leader);
+            else
+                StartupLog.TransferFailed(logger, self, StatusMapping.ToStatus(StoreError.UnhealthyCluster).Detail);
+            return;
+        }
+        StartupLog.TransferStarting(logger, self, leader, target.Id.ToString());
+        var started = TimeProvider.System.GetTimestamp();
+        try
+        {
+            var error = await loop.TransferLeadershipAsync(target.Id, CancellationToken.None)
+                .WaitAsync(TimeSpan.FromMilliseconds(2 * options.ElectionTimeoutMs));
+            var took = GoDuration.Format(TimeProvider.System.GetElapsedTime(started));
+            if (error == StoreError.None)
+                StartupLog.TransferFinished(logger, self, leader, target.Id.ToString(), took);
+            else
+                StartupLog.TransferFailed(logger, self, StatusMapping.ToStatus(error).Detail);
+        }
+        catch (TimeoutException)
+        {
+            StartupLog.TransferFailed(logger, self, "the transfer timed out");
+        }
+    }
+}

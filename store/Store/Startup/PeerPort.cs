@@ -1,0 +1,180 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Store.Api.Health;
+using Store.Config;
+using Store.Net;
+using Store.Net.Connections;
+using Store.Net.Listeners;
+using Store.Node;
+using Store.Node.Bootstrap;
+using Store.Node.Peers;
+using Store.Protocol;
+using Store.Rpc.Http;
+
+namespace Store.Startup;
+
+/// <summary>
+/// The peer port, with a server of its own: it opens before this member serves clients and closes after it has stopped
+/// to, so that leadership can be handed over in between. It speaks HTTP/1.1: the upgrade to the peer protocol,
+/// /members (how a new member finds itself), /version, /health, /raft/probing and /downgrade/enabled.
+/// </summary>
+sealed class PeerPort : IAsyncDisposable
+{
+    readonly WebApplication application;
+
+    PeerPort(WebApplication application) => this.application = application;
+
+    /// <summary>Whether the ports can be had is asked before anything is on disk: what a new cluster writes there holds
+    /// for ever, a wrong port too.</summary>
+    /// <exception cref="ConfigurationException">One cannot.</exception>
+    public static void RequireFree(ServerOptions options)
+    {
+        foreach (var url in options.ListenPeerUrls.Where(url => UnixSockets.EndPointOf(url) is null))
+        {
+            if (options.ReusesPorts || !IPAddress.TryParse(url.DnsSafeHost, out var address))
+                continue;
+            using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            try
+            {
+                socket.Bind(new IPEndPoint(address, url.Port));
+            }
+            catch (SocketException exception)
+            {
+                throw Taken($"{url.OriginalString}: {exception.Message.ToLowerInvariant()}");
+            }
+        }
+    }
+
+    static ConfigurationException Taken(string why) =>
+        new($"cannot listen on the peer URL: {why}; stop what uses the port, or change --listen-peer-urls");
+
+    public static async Task<PeerPort> OpenAsync(
+        ServerOptions options,
+        TlsAcceptor? tls,
+        StoreNode node,
+        ILogger logger,
+        CancellationToken cancellationToken
+    )
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "store" });
+        var urls = options.ListenPeerUrls;
+        var limit = ConnectionLimit.ForOperations(options.Memory.Connections, TimeProvider.System, logger);
+        builder
+            .WebHost.UseKestrelCore()
+            .UseSockets(sockets => ListeningSockets.Apply(sockets, options.ReusesPorts))
+            .ConfigureKestrel(kestrel =>
+            {
+                kestrel.AddServerHeader = false;
+                kestrel.Limits.RequestHeadersTimeout = TimeSpan.FromSeconds(5);
+                foreach (var url in urls)
+                    Listen(kestrel, url, tls, limit);
+            });
+        builder.Services.AddRoutingCore();
+        var application = builder.Build();
+        application.Use((http, next) => http.Features.GetRequiredFeature<ConnectionSlot>().Use.ServeAsync(http, next));
+        application.Run(http => AnswerAsync(http, node));
+        try
+        {
+            await application.StartAsync(cancellationToken);
+        }
+        catch (IOException e)
+        {
+            await application.DisposeAsync();
+            throw Taken(e.Message);
+        }
+        foreach (var url in urls)
+            StartupLog.ServingPeers(logger, url.ToString());
+        return new(application);
+    }
+
+    static void Listen(KestrelServerOptions kestrel, Uri url, TlsAcceptor? tls, ConnectionLimit limit)
+    {
+        void Configure(ListenOptions listen)
+        {
+            listen.Protocols = HttpProtocols.Http1;
+            listen.Use(next =>
+                connection =>
+                {
+                    limit.Enter(connection);
+                    return next(connection);
+                }
+            );
+            if (url.Scheme is "https" or "unixs")
+                tls!.Use(listen);
+            else
+                FirstBytes.AdmitPlaintext(listen);
+        }
+
+        if (UnixSockets.EndPointOf(url) is { } file)
+        {
+            UnixSockets.RemoveAbandoned(file);
+            kestrel.Listen(file, Configure);
+        }
+        else if (url.Host is "localhost")
+            kestrel.ListenLocalhost(url.Port, Configure);
+        // Also where there is IPv6 alone, which 0.0.0.0 by its letter is not for.
+        else if (url.Host is "0.0.0.0")
+            kestrel.ListenAnyIP(url.Port, Configure);
+        else if (IPAddress.TryParse(url.DnsSafeHost, out var address))
+            kestrel.Listen(address, url.Port, Configure);
+        else
+            throw new ConfigurationException(
+                $"--listen-peer-urls: expected an IP address in {url} to bind to (host names are for the"
+                    + " advertised URLs)"
+            );
+    }
+
+    static Task AnswerAsync(HttpContext http, StoreNode node)
+    {
+        var loop = node.Loop;
+        switch (http.Request.Path.Value)
+        {
+            case PeerHandshake.Path:
+                return node.ServePeerAsync(http);
+            case "/members":
+                http.Response.Headers[PeerHeaders.Cluster] = PeerHeaders.Hex(node.Identity.ClusterId);
+                var body = MemberListJson.Format(loop.View.Cluster);
+                return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Json, body);
+            case "/version":
+                return VersionEndpoint.ServeAsync(http, loop);
+            // Some probe members as etcd's do each other.
+            case "/raft/probing":
+                var now = DateTime.UtcNow.ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'", CultureInfo.InvariantCulture);
+                return PlainResponse.WriteAsync(
+                    http,
+                    StatusCodes.Status200OK,
+                    PlainResponse.Text,
+                    $$"""{"OK":true,"Now":"{{now}}"}""" + "\n"
+                );
+            case "/downgrade/enabled":
+                var isEnabled = loop.View.Cluster.DowngradeTarget.Length > 0 ? "true" : "false";
+                return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Text, isEnabled);
+            case "/health":
+                return loop.Status.Leader.IsNone
+                    ? PlainResponse.WriteAsync(
+                        http,
+                        StatusCodes.Status503ServiceUnavailable,
+                        PlainResponse.Text,
+                        HealthChecks.HealthBody("RAFT NO LEADER")
+                    )
+                    : PlainResponse.WriteAsync(
+                        http,
+                        StatusCodes.Status200OK,
+                        PlainResponse.Text,
+                        HealthChecks.HealthBody(null)
+                    );
+            default:
+                return PlainResponse.NotFoundAsync(http);
+        }
+    }
+
+    public ValueTask DisposeAsync() => application.DisposeAsync();
+}

@@ -1,0 +1,35 @@
+using System.Runtime.InteropServices;
+
+namespace Store.Startup;
+
+/// <summary>Turns SIGTERM and SIGINT into cancellation. A second signal does not kill: shutdown is bounded.</summary>
+sealed class StopSignals : IDisposable
+{
+    readonly CancellationTokenSource stopping = new();
+    readonly PosixSignalRegistration terminate,
+        interrupt;
+
+    /// <param name="received">Gets Go's name for the signal.</param>
+    public StopSignals(Action<string>? received = null)
+    {
+        terminate = Register(PosixSignal.SIGTERM, "terminated");
+        interrupt = Register(PosixSignal.SIGINT, "interrupt");
+
+        PosixSignalRegistration Register(PosixSignal signal, string name) =>
+            PosixSignalRegistration.Create(signal, context =>
+            {
+                context.Cancel = true;
+                received?.Invoke(name);
+                stopping.Cancel();
+            });
+    }
+
+    public CancellationToken Stopping => stopping.Token;
+
+    public void Dispose()
+    {
+        terminate.Dispose();
+        interrupt.Dispose();
+        stopping.Dispose();
+    }
+}
