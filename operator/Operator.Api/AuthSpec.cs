@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>Its presence enables authentication, and its removal disables it again.</summary>
 public sealed record AuthSpec

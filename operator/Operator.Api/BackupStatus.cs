@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>What the agents found at the location when they looked last. The conditions judge it.</summary>
 public sealed record BackupStatus

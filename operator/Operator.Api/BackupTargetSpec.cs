@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>Where backups are kept, for whoever writes them and whoever restores from them.</summary>
 [Cel(

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>How a cluster begins. What it begins with is there once it has, so it cannot be changed.</summary>
 [Cel("!has(self.restore) || !has(self.etcd)", "a cluster begins with one of restore and etcd")]

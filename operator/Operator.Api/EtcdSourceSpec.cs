@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>A running etcd whose place the cluster takes.</summary>
 public sealed record EtcdSourceSpec

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>How far the copy of spec.bootstrap.etcd is. The condition Ready judges it.</summary>
 public sealed record EtcdStatus

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 using k8s;
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>Reads untrusted objects in bounded time.</summary>
 public static class GuardedJson

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>A custom resource whose status subresource the operator writes.</summary>
 public interface IHasStatus

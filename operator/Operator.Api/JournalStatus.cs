@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>What is written before the effect that it stands for, and read by nobody but the operator.</summary>
 public sealed record JournalStatus

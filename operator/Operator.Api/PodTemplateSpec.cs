@@ -1,7 +1,8 @@
 using System.Text.Json.Serialization;
 using k8s.Models;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>An ordinary pod template, merged over the operator's (<see cref="PodMerge"/>). The fields that the operator
 /// depends on are protected by <see cref="PodTemplateRules"/>.</summary>

@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>A Kubernetes quantity as its author wrote it: <c>500m</c>, <c>1Gi</c>, or the plain number
 /// <c>2</c>.</summary>

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>The machine-readable cause in conditions, member status, status.blocked and events.</summary>
 /// <remarks>A reason is a static field with a <see cref="ReasonInfoAttribute"/>. Those that several features share are

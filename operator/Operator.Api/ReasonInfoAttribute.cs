@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>Classifies the reasons that a field declaration defines.</summary>
 /// <param name="guide">A section in <see cref="Troubleshooting"/>. Every reason that can stall needs one.</param>

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>A cluster that lost its quorum for good, and is formed anew from one member's disk.</summary>
 public sealed record RepairStatus

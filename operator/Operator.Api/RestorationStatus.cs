@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>How a StoreCluster came to its present epoch: by which StoreRestore, and what the former epoch left
 /// behind.</summary>

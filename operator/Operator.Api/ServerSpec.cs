@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>Typed, so that it can be validated; the few flags without a field go into a list that lets none through
 /// that could take a cluster apart.</summary>

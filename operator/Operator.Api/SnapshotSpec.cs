@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 [Cel("has(self.url) != has(self.from)", "a snapshot is at one of url and from")]
 [Cel("has(self.from) == has(self.path)", "from and path go together")]

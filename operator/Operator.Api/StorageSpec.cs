@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 public sealed record StorageSpec
 {

@@ -1,8 +1,9 @@
 using System.Text.Json.Serialization;
 using k8s;
 using k8s.Models;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>One full backup, taken now. It is kept and removed at the location as those that the agents take by
 /// themselves are: deleting a StoreBackup removes nothing there.</summary>

@@ -1,8 +1,9 @@
 using System.Text.Json.Serialization;
 using k8s;
 using k8s.Models;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>Makes a StoreBackup at each time that its schedule names, and deletes those that are old.</summary>
 [Resource("storecluster.io", "v1beta1", "StoreBackupSchedule", "storebackupschedules", ShortNames = ["stbs"])]

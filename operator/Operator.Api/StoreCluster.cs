@@ -1,8 +1,9 @@
 using System.Text.Json.Serialization;
 using k8s;
 using k8s.Models;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>A replicated store: what the user wants, and what the operator sees. The CRD in crds/ is generated from
 /// this class.</summary>

@@ -1,7 +1,8 @@
 using System.Text.Json.Serialization;
 using k8s.Models;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 public sealed record StoreClusterStatus
 {

@@ -1,8 +1,9 @@
 using System.Text.Json.Serialization;
 using k8s;
 using k8s.Models;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 /// <summary>Takes a StoreCluster that is there back to a state of its backups, once. A new one begins with a backup by
 /// spec.bootstrap.restore.</summary>

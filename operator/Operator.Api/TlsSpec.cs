@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Operator.Api.Schema;
 
-namespace Operator.Core;
+namespace Operator.Api;
 
 [Cel(
     "!has(self.rotateCABefore) || !has(self.client.issuer) || has(self.client.issuer.selfSigned)"

@@ -1,3 +1,8 @@
+using Operator.Api;
+using Operator.Cli.Commands;
+using Operator.Cli.Kubernetes;
+using Operator.Cli.Platform;
+
 namespace Operator.Cli;
 
 /// <summary>kubectl's own completion for bash, zsh and fish runs the program kubectl_complete-storecluster with the

@@ -1,3 +1,7 @@
+using Operator.Cli.Commands;
+using Operator.Cli.Kubernetes;
+using Operator.Cli.Platform;
+
 namespace Operator.Cli;
 
 /// <summary>The kubectl plugin. It often runs with more permissions than the tenant who wrote the objects that it

@@ -1,3 +1,3 @@
-using Operator.Controller;
+using Operator.Controller.Startup;
 
 return await OperatorCommand.RunAsync(args);

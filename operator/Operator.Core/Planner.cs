@@ -1,3 +1,18 @@
+using Operator.Core.Auth;
+using Operator.Core.Backup;
+using Operator.Core.Bootstrap;
+using Operator.Core.Lifecycle;
+using Operator.Core.Membership;
+using Operator.Core.Migration;
+using Operator.Core.Model;
+using Operator.Core.Monitoring;
+using Operator.Core.Network;
+using Operator.Core.Restore;
+using Operator.Core.Rollout;
+using Operator.Core.Storage;
+using Operator.Core.Tls;
+using Operator.Core.Workload;
+
 namespace Operator.Core;
 
 /// <summary>The operator's features, and the entry point to the pure core.</summary>

@@ -1,4 +1,4 @@
-using Operator.Core;
+using Operator.Api;
 
 namespace Operator.Tests;
 

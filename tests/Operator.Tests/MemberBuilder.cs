@@ -1,5 +1,8 @@
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 
 namespace Operator.Tests;
 
@@ -218,9 +221,12 @@ sealed class MemberBuilder(int number)
     BootstrapMode Held(StoreCluster cluster, MemberList? membership) =>
         BootstrapMode switch
         {
-            BootstrapKind.Form => Core.BootstrapMode.Form(Name(cluster), World.Namespace),
-            BootstrapKind.Join when membership is not null => Core.BootstrapMode.Join(membership, World.Namespace),
+            BootstrapKind.Form => Core.Model.BootstrapMode.Form(Name(cluster), World.Namespace),
+            BootstrapKind.Join when membership is not null => Core.Model.BootstrapMode.Join(
+                membership,
+                World.Namespace
+            ),
             BootstrapKind.Join => new BootstrapMode(BootstrapKind.Join, "unread"),
-            _ => Core.BootstrapMode.Existing(Name(cluster), World.Namespace),
+            _ => Core.Model.BootstrapMode.Existing(Name(cluster), World.Namespace),
         };
 }

@@ -1,5 +1,14 @@
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Backup;
+using Operator.Core.Bootstrap;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+using Operator.Core.Network;
+using Operator.Core.Restore;
+using Operator.Core.Tls;
+using Operator.Core.Workload;
 
 namespace Operator.Tests;
 

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Api.Schema;
 
 /// <summary>spec.server.extraArgs: flags of the store that have no field.</summary>
 static class ExtraArguments

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Api.Schema;
 
 /// <summary>The syntax of labels and annotations. Without these rules a typo would be accepted in the StoreCluster and
 /// rejected later, in each child object.</summary>

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Api.Schema;
 
 /// <summary>Upper bounds that several fields share.</summary>
 public static class Limits

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Api.Schema;
 
 /// <summary>What several fields of the custom resources have to look like.</summary>
 static class Patterns

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Api.Schema;
 
 /// <summary>CEL expressions over quantities, which the schema declares as integer or string.</summary>
 /// <remarks>Kubernetes 1.31 ignores maxLength when it estimates the cost of such a field, and charges 630,000 for each

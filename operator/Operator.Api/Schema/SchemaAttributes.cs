@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Api.Schema;
 
 /// <summary>Names a custom resource: with it the class alone says where the API server serves it.</summary>
 [AttributeUsage(AttributeTargets.Class)]

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Api.Schema;
 
 /// <summary>A string that matches <see cref="Patterns.Moment"/> must also be a real date.</summary>
 public sealed class TimestampAttribute : RulesAttribute

@@ -1,4 +1,8 @@
-namespace Operator.Cli;
+using Operator.Api;
+using Operator.Cli.Platform;
+using Operator.Core.Model;
+
+namespace Operator.Cli.Commands;
 
 static class BackupCommands
 {

@@ -1,6 +1,12 @@
 using System.Text.Json.Nodes;
+using Operator.Api;
+using Operator.Cli.Kubernetes;
+using Operator.Cli.Platform;
+using Operator.Core;
+using Operator.Core.Backup;
+using Operator.Core.Model;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Commands;
 
 /// <summary>The API server checks the schema, the CEL rules and the admission policies. The operator's own validation,
 /// for what CEL cannot express, then runs in this process on the defaulted objects.</summary>

@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Net.Security;
+using Operator.Cli.Platform;
+using Operator.Cli.Tunnel;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Commands;
 
 static class ConsoleCommand
 {

@@ -1,8 +1,11 @@
 using System.Diagnostics;
 using System.Net.Security;
 using System.Net.Sockets;
+using Operator.Api;
+using Operator.Cli.Platform;
+using Operator.Cli.Tunnel;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Commands;
 
 /// <summary>etcdctl connects to a Unix socket in a directory that only the user can enter, and the plugin relays that
 /// to the member. No credential is written to disk or appears in a command line.</summary>

@@ -1,6 +1,10 @@
 using System.Text.Json;
+using Operator.Api;
+using Operator.Cli.Kubernetes;
+using Operator.Cli.Platform;
+using Operator.Cli.Tunnel;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Commands;
 
 /// <summary>One run of a command: its arguments, and kubectl with the user's connection flags.</summary>
 sealed class Invocation(ParseResult parsed, CancellationToken cancellation)

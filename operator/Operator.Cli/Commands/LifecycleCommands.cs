@@ -1,4 +1,7 @@
-namespace Operator.Cli;
+using Operator.Cli.Platform;
+using Operator.Core.Model;
+
+namespace Operator.Cli.Commands;
 
 static class LifecycleCommands
 {

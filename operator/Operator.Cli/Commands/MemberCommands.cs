@@ -1,4 +1,9 @@
-namespace Operator.Cli;
+using Operator.Api;
+using Operator.Cli.Platform;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+
+namespace Operator.Cli.Commands;
 
 /// <summary>Requests about one member. They are annotations that the operator acts on, so they need neither the
 /// cluster's credentials nor a connection to a member.</summary>

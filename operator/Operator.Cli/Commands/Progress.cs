@@ -1,8 +1,11 @@
 using System.CommandLine.Parsing;
 using System.Diagnostics;
 using System.Xml;
+using Operator.Api;
+using Operator.Cli.Platform;
+using Operator.Core.Model;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Commands;
 
 /// <summary>The state of a long operation, and how commands wait for its end.</summary>
 /// <param name="Conditions">Of the object that is waited for.</param>
@@ -29,7 +32,7 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
     public static Progress Of(StoreCluster cluster, string outcome, bool hasHappened = true)
     {
         var current = cluster.Status?.Conditions?.Where(one => one.ObservedGeneration == cluster.Generation()).ToList();
-        return Core.Conditions.Find(current, ConditionTypes.Ready) switch
+        return Core.Model.Conditions.Find(current, ConditionTypes.Ready) switch
         {
             { Status: "True" } when hasHappened => new(Done: true, outcome),
             // Ready stays True while a request waits, such as for an update window.
@@ -63,7 +66,7 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
             var message = progress.Message ?? "waiting for the operator";
             if (message != shown)
                 Terminal.Note($"{elapsed.Elapsed.TotalSeconds, 4:0}s  {shown = message}");
-            var stalled = Core.Conditions.Find(progress.Conditions, ConditionTypes.Stalled);
+            var stalled = Core.Model.Conditions.Find(progress.Conditions, ConditionTypes.Stalled);
             if (stalled is not { Status: "True" } || stalled.ObservedGeneration != current!.Generation())
                 stalledFor.Restart();
             else if (stalledFor.Elapsed >= StalledGrace)

@@ -2,8 +2,9 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Operator.Cli.Platform;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Commands;
 
 /// <summary>Removes from a report whatever may hold a secret.</summary>
 static partial class Redaction

@@ -2,8 +2,12 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json.Nodes;
+using Operator.Api;
+using Operator.Cli.Kubernetes;
+using Operator.Cli.Platform;
+using Operator.Core.Model;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Commands;
 
 static class ReportCommand
 {

@@ -1,6 +1,9 @@
 using System.Diagnostics;
+using Operator.Api;
+using Operator.Cli.Kubernetes;
+using Operator.Cli.Platform;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Commands;
 
 /// <summary>Creates a StoreRestore, shows the operator's plan, and confirms it if the user does.</summary>
 static class RestoreCommand

@@ -1,4 +1,9 @@
-namespace Operator.Cli;
+using Operator.Api;
+using Operator.Cli.Kubernetes;
+using Operator.Cli.Platform;
+using Operator.Core.Model;
+
+namespace Operator.Cli.Commands;
 
 static class StatusCommand
 {

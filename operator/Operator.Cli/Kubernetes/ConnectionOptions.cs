@@ -1,4 +1,4 @@
-namespace Operator.Cli;
+namespace Operator.Cli.Kubernetes;
 
 /// <summary>kubectl's flags that select the cluster and the user. Every call of kubectl receives all of them.</summary>
 static class ConnectionOptions

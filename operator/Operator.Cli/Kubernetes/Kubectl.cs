@@ -3,8 +3,11 @@ using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Operator.Api;
+using Operator.Api.Schema;
+using Operator.Cli.Platform;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Kubernetes;
 
 sealed record KubectlResult(bool Succeeded, string Output, string Error);
 

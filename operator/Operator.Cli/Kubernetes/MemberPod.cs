@@ -1,4 +1,7 @@
-namespace Operator.Cli;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Cli.Kubernetes;
 
 /// <summary>A pod that belongs to a StatefulSet of the StoreCluster. Labels alone prove nothing: a pod that merely
 /// carries them must not receive credentials or end up in a report.</summary>

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Platform;
 
 /// <summary>A process that does not outlive the command.</summary>
 sealed class ChildProcess : IDisposable

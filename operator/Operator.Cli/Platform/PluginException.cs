@@ -1,4 +1,4 @@
-namespace Operator.Cli;
+namespace Operator.Cli.Platform;
 
 /// <summary>An expected failure. The message is empty if kubectl has already printed the error.</summary>
 sealed class PluginException(string message) : Exception(message);

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Platform;
 
 /// <summary>All output goes through here. Messages in a status or a log can contain escape sequences that would
 /// rewrite the screen or set the clipboard, and line breaks that would forge output.</summary>

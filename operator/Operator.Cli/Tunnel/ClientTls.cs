@@ -3,9 +3,14 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Operator.Api;
+using Operator.Cli.Kubernetes;
+using Operator.Cli.Platform;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 using Store.Tls;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Tunnel;
 
 /// <summary>The cluster's client certificate and CAs, and the name that the member must prove.</summary>
 sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStreamCertificateContext certificate)

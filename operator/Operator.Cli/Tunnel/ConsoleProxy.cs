@@ -1,8 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using Operator.Cli.Platform;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Tunnel;
 
 /// <summary>Serves a member's console on loopback, so that the browser needs no certificate.</summary>
 /// <remarks>Requests carry the cluster's client certificate, so only one browser may send them:

@@ -2,8 +2,13 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Operator.Api;
+using Operator.Cli.Kubernetes;
+using Operator.Cli.Platform;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Cli;
+namespace Operator.Cli.Tunnel;
 
 /// <summary>Connections to one member's client port through kubectl port-forward. The plugin performs the TLS handshake
 /// itself: the private key stays in memory, and the member is verified by its own DNS name, not as localhost.</summary>

@@ -1,7 +1,8 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Certificates;
 
 /// <summary>Builds the Secrets, with new keys and certificates, that the planner requests.</summary>
 static class CertificateSecretBuilder

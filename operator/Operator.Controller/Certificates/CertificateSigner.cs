@@ -1,9 +1,9 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Operator.Core;
+using Operator.Core.Tls;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Certificates;
 
 /// <summary>Makes keys (P-256) and signs certificates. What is to be signed, and when, is Core's to say.</summary>
 static class CertificateSigner

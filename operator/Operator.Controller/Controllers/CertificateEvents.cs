@@ -1,6 +1,9 @@
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>Events about certificates, for <c>kubectl describe</c>. The first issuance has none: it would
 /// add ten to every new cluster.</summary>

@@ -1,8 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
+using Operator.Core.Backup;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>Reports in an object's status that it cannot be decoded, or that its reconcile threw an exception. It
 /// patches raw JSON, since the typed object may be unavailable.</summary>

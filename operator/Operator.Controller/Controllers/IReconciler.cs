@@ -1,7 +1,9 @@
 using k8s;
 using k8s.Models;
+using Operator.Controller.Errors;
+using Operator.Controller.KubernetesApi;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>Reconciles objects of one kind, without knowledge of queues and watches.</summary>
 interface IReconciler<T>

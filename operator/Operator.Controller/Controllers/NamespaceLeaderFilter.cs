@@ -1,7 +1,9 @@
 using k8s;
 using k8s.Models;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>Skips objects in namespaces that another installation manages, and records an event.</summary>
 sealed class NamespaceLeaderFilter<T>(IReconciler<T> inner, NamespaceLeadership leadership, EventRecorder events)

@@ -2,9 +2,14 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.Informers;
+using Operator.Controller.Instrumentation;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Queues;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>Workers that take keys from a queue, reconcile their objects, and requeue them.</summary>
 /// <param name="notice">Writes into the status of an entity what no controller can; nobody does when it is

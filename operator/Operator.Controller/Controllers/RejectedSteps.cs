@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>Remembers the rejected steps of each cluster, so that the planner continues without them.</summary>
 sealed class RejectedSteps

@@ -1,6 +1,6 @@
-using Operator.Core;
+using Operator.Controller.KubernetesApi;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>Limits how many clusters are updated at once after an operator upgrade. The slots are held in memory: after
 /// a restart, rollouts in progress continue, and as many more may start.</summary>

@@ -1,4 +1,6 @@
-namespace Operator.Controller;
+using Operator.Controller.KubernetesApi;
+
+namespace Operator.Controller.Controllers;
 
 /// <summary>Moves slow reconciles off the workers, so that unresponsive members delay only their own
 /// StoreCluster.</summary>

@@ -1,8 +1,11 @@
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>Writes the status of a custom resource, as a compare-and-swap on the version that was observed.</summary>
 sealed class StatusClient(KubeApi api, Caches caches, Fence fence)

@@ -1,8 +1,12 @@
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Instrumentation;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Auth;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>Writes a status when it says something new, compared-and-swapped on the version that it was judged
 /// from.</summary>

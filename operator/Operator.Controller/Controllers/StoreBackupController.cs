@@ -1,7 +1,14 @@
 using System.Collections.Concurrent;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.Executors;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Members;
+using Operator.Core.Backup;
+using Operator.Core.Status;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>One pass over a StoreBackup: look, decide, write status, ask.</summary>
 sealed class StoreBackupController(

@@ -1,8 +1,14 @@
 using System.Collections.Concurrent;
 using k8s;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
+using Operator.Core.Backup;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>One pass over a StoreBackupSchedule: decide, make a StoreBackup, write status, delete an old one.</summary>
 sealed class StoreBackupScheduleController(

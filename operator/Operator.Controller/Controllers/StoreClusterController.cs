@@ -1,9 +1,23 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using k8s.Models;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.Executors;
+using Operator.Controller.Instrumentation;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Members;
+using Operator.Controller.Metrics;
+using Operator.Controller.Observers;
 using Operator.Core;
+using Operator.Core.Backup;
+using Operator.Core.Bootstrap;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+using Operator.Core.Rollout;
+using Operator.Core.Status;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>One pass: observe, diagnose, plan, report, execute. At most one thing is changed; the next pass looks
 /// again.</summary>

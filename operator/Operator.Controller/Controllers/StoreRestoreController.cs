@@ -1,7 +1,14 @@
 using System.Collections.Concurrent;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.Executors;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Members;
+using Operator.Core.Restore;
+using Operator.Core.Status;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>One pass over a StoreRestore: look, decide, write status, ask for the safety backup. What is done to the
 /// StoreCluster, its own pass does.</summary>

@@ -1,7 +1,7 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Controllers;
 
 /// <summary>Delays the first status write to an object that Velero has restored. Velero writes the saved status after
 /// it creates the object, and a write in between would make that fail.</summary>

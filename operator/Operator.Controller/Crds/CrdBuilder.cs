@@ -1,8 +1,9 @@
 using System.Reflection;
 using System.Text.Json.Nodes;
-using Operator.Core;
+using Operator.Api.Schema;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Crds;
 
 /// <summary>Makes a CustomResourceDefinition from an entity class and its attributes: the same class always gives the
 /// same text.</summary>

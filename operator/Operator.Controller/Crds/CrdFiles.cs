@@ -1,6 +1,6 @@
-using Operator.Core;
+using Operator.Api;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Crds;
 
 /// <summary><c>store-operator crds FOLDER...</c> writes the generated CRDs, one file a kind. With no folder they go to
 /// the console.</summary>

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
-using Operator.Core;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Crds;
 
 /// <summary>What holds for every list, map and text of a spec that has no narrower limit of its own. A field that is
 /// added tomorrow is bounded without anybody thinking of it.</summary>

@@ -2,9 +2,9 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Crds;
 
 /// <summary>The schema of a PodSpec, generated from KubernetesClient's models so that the API server rejects typos. It
 /// has no descriptions: with them the CRD would not fit into the annotation of a client-side kubectl apply.</summary>

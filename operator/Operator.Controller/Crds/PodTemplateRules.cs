@@ -1,7 +1,7 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Crds;
 
 /// <summary>CEL rules for the parts of a pod that the operator depends on. Kubernetes validates everything else when
 /// the pod is created; <see cref="PodDryRun"/> asks it before a member is stopped.</summary>

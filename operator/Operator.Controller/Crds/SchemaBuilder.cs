@@ -3,9 +3,10 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Api.Schema;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Crds;
 
 /// <summary>The structural schema of a class: type, description, default and limits of each property, in the order
 /// written.</summary>

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Crds;
 
 /// <summary>Writes JSON as block YAML in the given order, so that generated files have small diffs.</summary>
 static class YamlText

@@ -1,4 +1,4 @@
-namespace Operator.Controller;
+namespace Operator.Controller.Errors;
 
 /// <summary>An expected failure of a request or a step. Code inspects its type and fields; the message is only for
 /// logs, events and status.</summary>

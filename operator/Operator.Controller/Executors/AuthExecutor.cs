@@ -1,8 +1,14 @@
 using System.Security.Cryptography;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Members;
+using Operator.Controller.Observers;
+using Operator.Core.Auth;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>Executes authentication steps with the passwords that the Secrets hold now. If they changed after the step
 /// was planned, the next reconcile corrects it.</summary>

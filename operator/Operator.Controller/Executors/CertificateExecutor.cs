@@ -1,7 +1,11 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.Certificates;
+using Operator.Controller.Errors;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>Writes the Secrets of certificates, and deletes cert-manager's Certificates.</summary>
 sealed class CertificateExecutor(ObjectWriter writer)

@@ -1,9 +1,11 @@
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.Errors;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>Writes rendered child objects of every kind, and records what the API server stored
 /// (<see cref="Drift"/>).</summary>

@@ -1,7 +1,9 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.Errors;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>Changes PVCs with merge patches, because other controllers own fields of them too.</summary>
 sealed class ClaimExecutor(ObjectWriter writer)

@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>Reports corrected drift, and detects a fight with another controller over an object.</summary>
 sealed class DriftReporter(EventRecorder events)

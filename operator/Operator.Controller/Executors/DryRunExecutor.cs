@@ -1,8 +1,14 @@
 using System.Net;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
+using Operator.Core.Restore;
+using Operator.Core.Workload;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>Checks with a server-side dry run that a replacement pod or PVC would be admitted, before a member is
 /// stopped. The next observation includes the verdict.</summary>

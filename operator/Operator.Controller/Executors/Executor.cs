@@ -1,7 +1,17 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.Errors;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
+using Operator.Controller.Members;
+using Operator.Controller.Observers;
+using Operator.Core.Auth;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+using Operator.Core.Restore;
+using Operator.Core.Workload;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>Executes one step of a plan. Like all executors, it returns null on success.</summary>
 sealed class Executor(

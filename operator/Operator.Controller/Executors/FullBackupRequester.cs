@@ -1,7 +1,15 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
+using Operator.Controller.Members;
+using Operator.Controller.Observers;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>
 /// Requests a full backup from an agent over mTLS. With authentication, the request also proves the agent's password.

@@ -1,6 +1,9 @@
-using Operator.Core;
+using Operator.Controller.Errors;
+using Operator.Controller.Members;
+using Operator.Core.Membership;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>Changes the membership, or transfers the leadership.</summary>
 sealed class MemberExecutor(MemberClient members, LoginTokens tokens)

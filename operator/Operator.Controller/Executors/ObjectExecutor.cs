@@ -1,8 +1,14 @@
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.Errors;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Migration;
+using Operator.Core.Model;
+using Operator.Core.Monitoring;
+using Operator.Core.Tls;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>Creates, changes and deletes the Kubernetes objects of a cluster.</summary>
 sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter drift)

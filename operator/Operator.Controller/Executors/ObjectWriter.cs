@@ -1,8 +1,12 @@
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>The requests of one step to the API server, in the namespace of its cluster. Responses to writes go into
 /// the caches, so that the next reconcile sees what this one did.</summary>

@@ -1,7 +1,11 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Executors;
 
 /// <summary>Keeps the ControllerRevisions that a status names. A revision is created before status names it and deleted
 /// after status has stopped naming it, so a crash loses nothing. A failed write does not stop the reconcile: revisions

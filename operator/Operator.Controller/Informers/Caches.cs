@@ -1,9 +1,13 @@
 using System.Collections.Concurrent;
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Queues;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Informers;
 
 /// <summary>What the operator watches: StoreClusters, and of everything else only what carries its label. Secrets and
 /// ConfigMaps are not among them.</summary>

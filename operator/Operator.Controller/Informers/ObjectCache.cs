@@ -2,8 +2,9 @@ using System.Collections.Immutable;
 using System.Globalization;
 using k8s;
 using k8s.Models;
+using Operator.Controller.KubernetesApi;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Informers;
 
 /// <summary>The objects of one kind as last seen, with an index by the StoreCluster they belong to. Readers see one
 /// immutable snapshot.</summary>

@@ -2,9 +2,12 @@ using System.Net;
 using System.Text.Json;
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Instrumentation;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Informers;
 
 /// <summary>Keeps a store equal to a collection of the API server: lists, watches from there, and never stops
 /// trying.</summary>

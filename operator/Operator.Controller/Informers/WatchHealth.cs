@@ -1,6 +1,6 @@
-using Operator.Core;
+using Operator.Api;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Informers;
 
 /// <summary>Whether the operator is ill, so that Kubernetes restarts it: a watch hears nothing although the API server
 /// speaks.</summary>

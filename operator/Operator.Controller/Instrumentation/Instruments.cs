@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Instrumentation;
 
 /// <summary>A counter whose label names are declared once. Callers pass the label values in the same order.</summary>
 sealed class CounterVec(Meter meter, string name, string help, params string[] labels)

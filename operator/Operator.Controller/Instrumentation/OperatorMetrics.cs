@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Instrumentation;
 
 /// <summary>The metrics of the process, with their full Prometheus names. Those that controller-runtime and client-go
 /// also have are spelled the same, so that dashboards and alerts for Go operators work.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
+using Operator.Controller.Errors;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>An error response of the API server, as a value: conflicts and missing objects are expected.</summary>
 /// <param name="Reason">The machine-readable reason of the Status object.</param>

@@ -3,7 +3,7 @@ using System.Text.Json;
 using k8s;
 using k8s.Models;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>Limits the bytes that the caches hold, per namespace and in total. Otherwise one tenant could exhaust the
 /// operator's memory with many objects that are each within their own limit.</summary>

@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>Finds the field that prevents decoding an object, and describes a valid value for it.</summary>
 static class DecodeError

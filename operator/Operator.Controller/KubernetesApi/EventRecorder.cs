@@ -1,9 +1,10 @@
 using System.Threading.Channels;
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>Tells people what happened, as events.k8s.io events on the object that it is about. No pass waits for an
 /// event, or fails because of one.</summary>

@@ -1,7 +1,7 @@
 using k8s;
 using k8s.Models;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>An object in a JSON merge patch: null removes a field, and omitted fields stay unchanged.</summary>
 sealed class Fields(IEnumerable<KeyValuePair<string, object?>>? fields = null)

@@ -7,9 +7,10 @@ using System.Text.Json;
 using k8s;
 using k8s.Authentication;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>All requests to the API server: typed verbs over KubernetesClient's connection and credentials. Network
 /// failures are HttpRequestException or IOException; whatever is answered is a value.</summary>

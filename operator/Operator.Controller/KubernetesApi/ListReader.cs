@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>Reads the text of a list object by object: one is in memory at a time, whatever tenants have written into
 /// all the others.</summary>

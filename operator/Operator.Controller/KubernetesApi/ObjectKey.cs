@@ -1,7 +1,7 @@
 using k8s;
 using k8s.Models;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>The namespace and name of an object whose kind follows from the context.</summary>
 readonly record struct ObjectKey(string Namespace, string Name)

@@ -4,9 +4,11 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Api.Schema;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>An object that cannot be read, and what tells it from others all the same.</summary>
 /// <param name="Cluster">The StoreCluster that it concerns; null when it concerns none.</param>

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api.Schema;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>Where the API server serves a type: read off KubernetesClient's attribute, or off ours for custom
 /// resources.</summary>

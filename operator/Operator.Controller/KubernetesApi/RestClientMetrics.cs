@@ -1,6 +1,7 @@
 using System.Diagnostics;
+using Operator.Controller.Instrumentation;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 /// <summary>client-go's two metrics of requests to the API server. KubernetesClient's own handler records milliseconds
 /// under a name that says seconds.</summary>

@@ -5,7 +5,7 @@ using System.Text.Json;
 using k8s;
 using k8s.Models;
 
-namespace Operator.Controller;
+namespace Operator.Controller.KubernetesApi;
 
 enum WatchEventKind
 {

@@ -1,4 +1,4 @@
-namespace Operator.Controller;
+namespace Operator.Controller.LeaderElection;
 
 /// <summary>The right to write, up to a time. Every write asks it; work is cancelled by it.</summary>
 sealed class Fence : IDisposable

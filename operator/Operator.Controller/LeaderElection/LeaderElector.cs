@@ -1,7 +1,9 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.Instrumentation;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.LeaderElection;
 
 /// <summary>Elects one active operator process through a Lease, acquired and renewed by compare-and-swap.</summary>
 /// <remarks>

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
 
-namespace Operator.Controller;
+namespace Operator.Controller.LeaderElection;
 
 /// <summary>Of several installations of the operator, one looks after a namespace: the one that looks after its oldest
 /// StoreCluster, for as long as it runs.</summary>

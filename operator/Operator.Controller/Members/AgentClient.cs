@@ -6,9 +6,13 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.Errors;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Backup;
+using Operator.Core.Migration;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Members;
 
 /// <summary>Asks backup agents how things stand, and for backups. An agent that does not answer is as good as
 /// none.</summary>

@@ -1,7 +1,7 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Core.Auth;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Members;
 
 /// <summary>The passwords of a cluster, as its Secrets hold them.</summary>
 /// <param name="Root">Null when the spec names none.</param>

@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Auth;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Members;
 
 /// <summary>What the operator's logins got, one of each cluster. A token is good on every member for five minutes after
 /// each use, and passes are more frequent.</summary>

@@ -2,11 +2,16 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
-using Operator.Core;
+using Operator.Api;
+using Operator.Api.Schema;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Auth;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Members;
 
 /// <summary>Talks to members in etcd's protocol. One connection an address, kept; addresses that have not been asked
 /// for a while are dropped.</summary>

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Security;
 using Store.Tls;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Members;
 
 /// <summary>Opens the way to a member.</summary>
 /// <param name="shown">Is told the serial number of each certificate that the member shows and that can be

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Members;
 
 /// <summary>Where a member listens: dialled by its pod's address, as names take a while to appear and to go, and known
 /// by its name where it shows a certificate.</summary>
@@ -53,7 +53,7 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
     public X509Certificate2Collection Trusted { get; } = [];
 
     public static string Fingerprint(string certificate, string key, string authorities) =>
-        Core.Fingerprint.Of($"{certificate}\n{key}\n{authorities}");
+        Core.Model.Fingerprint.Of($"{certificate}\n{key}\n{authorities}");
 
     public bool IsMadeFrom(string fingerprint) => made == fingerprint;
 

@@ -1,8 +1,9 @@
 using Grpc.Core;
+using Operator.Controller.Errors;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Members;
 
 /// <summary>A member rejected a change, or did not respond.</summary>
 sealed record MemberError(StatusCode Code, string Detail) : ReconcileError($"{Code}: {Detail}");

@@ -1,8 +1,9 @@
 using Grpc.Core;
-using Operator.Core;
+using Operator.Controller.Errors;
+using Operator.Core.Auth;
 using Store.Protocol.Etcdserverpb;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Members;
 
 /// <summary>A user that the operator manages.</summary>
 /// <param name="Password">Null for a user that authenticates only by certificate.</param>

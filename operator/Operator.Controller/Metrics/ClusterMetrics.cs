@@ -1,9 +1,13 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Backup;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Metrics;
 
 /// <summary>Gauges for each StoreCluster and StoreBackupSchedule, computed from its status and its last
 /// reconcile.</summary>

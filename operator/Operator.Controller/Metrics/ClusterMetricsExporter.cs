@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Metrics;
 
 /// <summary>Renders the gauges of <see cref="ClusterMetrics"/> in Prometheus' text format.</summary>
 /// <remarks>OpenTelemetry's exporter keeps the series of deleted StoreClusters. They would use up its cardinality

@@ -4,8 +4,9 @@ using System.Security.Cryptography;
 using System.Text;
 using k8s;
 using k8s.Models;
+using Operator.Controller.KubernetesApi;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Metrics;
 
 /// <summary>Authenticates a bearer token by TokenReview and authorizes it for /metrics by SubjectAccessReview. The
 /// metrics name the StoreClusters of all namespaces.</summary>

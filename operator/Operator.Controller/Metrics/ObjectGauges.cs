@@ -1,8 +1,10 @@
 using System.Diagnostics.Metrics;
 using k8s;
 using k8s.Models;
+using Operator.Controller.Informers;
+using Operator.Controller.Instrumentation;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Metrics;
 
 /// <summary>Declares gauges that have series for each cached object. A null value has no series.</summary>
 /// <param name="identity">The values of <paramref name="identityLabels"/>, which follow the label namespace.</param>

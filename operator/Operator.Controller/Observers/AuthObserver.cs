@@ -1,7 +1,11 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Members;
+using Operator.Core.Auth;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Observers;
 
 /// <summary>
 /// Reads the Secrets with passwords of a cluster with authentication, logs in with them, and says how things stand.

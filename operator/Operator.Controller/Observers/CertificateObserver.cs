@@ -2,9 +2,12 @@ using System.Collections.Concurrent;
 using System.Net;
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Observers;
 
 /// <summary>Reads the Secrets of a cluster's certificates, and cert-manager's Certificates where it signs.</summary>
 /// <remarks>They are listed rather than watched, because a restricted installation can read Secrets only in some

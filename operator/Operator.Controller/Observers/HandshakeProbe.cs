@@ -1,6 +1,9 @@
-using Operator.Core;
+using Operator.Controller.Certificates;
+using Operator.Controller.Members;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Observers;
 
 /// <summary>Finds out, by shaking hands, which certificate a member shows now and whether it would take one of the next
 /// authority. What a Secret says is no proof: kubelets bring it to the pod in their own time.</summary>

@@ -1,7 +1,18 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Members;
 using Operator.Core;
+using Operator.Core.Backup;
+using Operator.Core.Bootstrap;
+using Operator.Core.Lifecycle;
+using Operator.Core.Model;
+using Operator.Core.Network;
+using Operator.Core.Restore;
+using Operator.Core.Tls;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Observers;
 
 /// <summary>Gathers one <see cref="ClusterView"/>: the caches, and what the members answer now.</summary>
 /// <param name="neighbours">Null where no NetworkPolicies are kept.</param>

@@ -1,7 +1,10 @@
 using System.Net;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
+using Operator.Core.Monitoring;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Observers;
 
 /// <summary>Reads a cluster's PodMonitor. It is listed on demand rather than watched, because its CRD is
 /// optional.</summary>

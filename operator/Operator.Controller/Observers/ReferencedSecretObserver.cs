@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Backup;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Observers;
 
 /// <summary>Reads the backup and image pull Secrets until the cluster has bootstrapped. Afterwards it checks once a
 /// minute that the backup encryption key exists. Secrets that it may not read are not reported.</summary>

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Observers;
 
 /// <summary>Reads the node affinity of the volumes of unschedulable pods. This is rare, so Nodes and PersistentVolumes
 /// are queried rather than watched.</summary>

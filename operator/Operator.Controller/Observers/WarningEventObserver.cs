@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Observers;
 
 /// <summary>Queries the warning events of the objects that a member waits for, and caches them while it
 /// waits.</summary>

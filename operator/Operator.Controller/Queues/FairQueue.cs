@@ -1,4 +1,6 @@
-namespace Operator.Controller;
+using Operator.Controller.KubernetesApi;
+
+namespace Operator.Controller.Queues;
 
 /// <summary>A queue that serves namespaces round-robin. A tenant with many StoreClusters delays another tenant by at
 /// most one reconcile.</summary>

@@ -1,6 +1,8 @@
-using Operator.Core;
+using Operator.Controller.Instrumentation;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Queues;
 
 /// <summary>Keys that want a pass. A key waits at most once, is worked on by one worker at a time, and comes again if
 /// it was added meanwhile.</summary>

@@ -1,4 +1,6 @@
-namespace Operator.Controller;
+using Operator.Controller.Instrumentation;
+
+namespace Operator.Controller.Queues;
 
 /// <summary>One queue for each kind that the operator looks after.</summary>
 sealed class WorkQueues(TimeProvider time) : IDisposable

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Operator.Controller.Crds;
+using Operator.Controller.Instrumentation;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Startup;
 
 /// <summary>The command line of store-operator.</summary>
 static class OperatorCommand

@@ -2,8 +2,11 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using k8s;
 using OpenTelemetry.Metrics;
+using Operator.Controller.Instrumentation;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Metrics;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Startup;
 
 /// <summary>The process: two HTTP ports around <see cref="OperatorService"/>.</summary>
 static class OperatorHost

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Operator.Core;
+using Operator.Core.Model;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Startup;
 
 /// <summary>The operator's flags. They have no environment variables, because Kubernetes itself sets STORE_OPERATOR_*
 /// in the pods beside a Service of that name.</summary>

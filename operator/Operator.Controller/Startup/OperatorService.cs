@@ -1,9 +1,19 @@
 using System.Diagnostics.Metrics;
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Controller.Controllers;
+using Operator.Controller.Executors;
+using Operator.Controller.Informers;
+using Operator.Controller.Instrumentation;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
+using Operator.Controller.Members;
+using Operator.Controller.Metrics;
+using Operator.Controller.Observers;
+using Operator.Controller.Queues;
+using Operator.Core.Network;
 
-namespace Operator.Controller;
+namespace Operator.Controller.Startup;
 
 /// <summary>The operator proper: caches from the start, work while it leads.</summary>
 sealed partial class OperatorService(

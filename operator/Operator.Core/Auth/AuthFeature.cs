@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Auth;
 
 /// <summary>Enables and disables authentication, and maintains the operator's users.</summary>
 sealed class AuthFeature : Feature

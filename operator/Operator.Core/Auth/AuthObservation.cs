@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Auth;
 
 /// <summary>Whom the members take the operator for.</summary>
 public enum LoginUser

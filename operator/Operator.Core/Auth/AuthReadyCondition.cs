@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Auth;
 
 /// <summary>True when authentication is as the spec wants it: on, with root's password the Secret's. Absent without
 /// spec.auth, once authentication is off.</summary>

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Auth;
 
 /// <summary>Turning authentication on and off, and keeping root's password what the Secret says.</summary>
 static class AuthRules

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Auth;
 
 /// <summary>A change of users, passwords or of whether they count. The shell reads the passwords, which are in no
 /// step and so in no log, and asks the API server first whether the StoreCluster is still the one that this was

@@ -1,6 +1,9 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Core;
+namespace Operator.Core.Auth;
 
 /// <summary>With spec.auth, the store itself rejects clients until authentication is on, however they reach it. Until
 /// then it serves only the operator, which presents the setup password from its own Secret.</summary>

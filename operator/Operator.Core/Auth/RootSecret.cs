@@ -1,7 +1,8 @@
 using System.Text;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Auth;
 
 /// <summary>What the Secret with root's password is good for. The password itself is the shell's: no decision depends
 /// on it.</summary>

@@ -1,8 +1,10 @@
 using System.Security.Cryptography;
 using System.Text;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Auth;
 
 /// <summary>A user that the operator creates when authentication is enabled, with a Secret for its password.</summary>
 public sealed record SystemUser

@@ -1,6 +1,11 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Auth;
+using Operator.Core.Model;
+using Operator.Core.Tls;
+using Operator.Core.Workload;
 
-namespace Operator.Core;
+namespace Operator.Core.Backup;
 
 /// <summary>The backup agent beside a member's store, from the same image and without a Kubernetes token. It has no
 /// readiness of its own: a member serves whatever becomes of its backups.</summary>

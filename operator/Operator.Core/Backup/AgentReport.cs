@@ -1,6 +1,8 @@
 using System.Text.Json.Serialization;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Backup;
 
 /// <summary>What one member's backup agent tells of the backups at the location: see /status in
 /// store/Store.Agent/README.md.</summary>

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Backup;
 
 /// <summary>Runs a backup agent next to each member, and reports what is recoverable.</summary>
 sealed class BackupFeature : Feature

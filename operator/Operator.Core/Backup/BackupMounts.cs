@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Backup;
 
 /// <summary>A backup target and its key as a container sees them: flags of the store's commands, and the volumes that
 /// stand behind them.</summary>

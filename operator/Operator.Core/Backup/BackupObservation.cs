@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Backup;
 
 /// <summary>What the backup agents report, and the state of the Secrets that the spec references.</summary>
 public sealed record BackupObservation

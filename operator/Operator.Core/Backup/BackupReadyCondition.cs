@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Backup;
 
 /// <summary>True while the newest verified recoverable moment is no older than spec.backup.recoveryPointSeconds,
 /// computed anew in each pass. Null without spec.backup.</summary>

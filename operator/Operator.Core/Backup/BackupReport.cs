@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Backup;
 
 /// <summary>status.backup from what the agents say. It is what was seen, not what holds now: that is the condition's to
 /// judge.</summary>

@@ -1,6 +1,8 @@
 using System.Globalization;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Backup;
 
 /// <summary>What comes next for a StoreBackup. Pure; the shell writes the status, and then asks.</summary>
 /// <remarks>

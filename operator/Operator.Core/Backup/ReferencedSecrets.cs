@@ -1,7 +1,9 @@
 using System.Text;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Backup;
 
 /// <summary>A referenced Secret is missing or invalid.</summary>
 /// <param name="Reason">In one word.</param>

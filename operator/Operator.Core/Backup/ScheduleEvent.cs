@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Backup;
 
 /// <summary>An event of a StoreBackupSchedule. Events derive from status changes, so each is recorded once.</summary>
 public sealed record ScheduleEvent(Reason Reason, string Note)

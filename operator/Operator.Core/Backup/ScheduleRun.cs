@@ -1,7 +1,9 @@
 using System.Globalization;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Backup;
 
 /// <summary>What comes next for a StoreBackupSchedule. Pure; the shell makes the StoreBackup, then writes the status,
 /// then deletes.</summary>

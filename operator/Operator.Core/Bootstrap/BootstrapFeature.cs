@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Bootstrap;
 
 /// <summary>Starts a cluster once: empty, from a backup, or from retained volumes.</summary>
 sealed class BootstrapFeature : Feature

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Bootstrap;
 
 /// <summary>Identifies the data that a cluster was bootstrapped from, so that spec.bootstrap cannot name other data
 /// later.</summary>

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Bootstrap;
 
 /// <summary>The source of a new cluster's data.</summary>
 public sealed record BootstrapObservation

@@ -1,6 +1,10 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Migration;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 
-namespace Operator.Core;
+namespace Operator.Core.Bootstrap;
 
 /// <summary>Bootstraps a new cluster exactly once, or resumes one from retained volumes.</summary>
 static class BootstrapRules

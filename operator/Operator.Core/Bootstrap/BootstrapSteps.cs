@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Bootstrap;
 
 /// <summary>Names the cluster. <see cref="Recovered"/> is set when objects exist that carry a token already;
 /// otherwise a random one is made.</summary>

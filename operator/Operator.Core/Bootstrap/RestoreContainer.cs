@@ -1,6 +1,9 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 
-namespace Operator.Core;
+namespace Operator.Core.Bootstrap;
 
 /// <summary>Puts a backup onto the seed's empty disk before its store starts. It is there until the cluster has formed:
 /// a member whose mode is not <c>form</c> never restores, whatever becomes of its disk.</summary>

@@ -1,7 +1,10 @@
 using System.Globalization;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Backup;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Bootstrap;
 
 /// <summary>What is restored as a container sees it: arguments of `store snapshot restore`, and the volumes that stand
 /// behind them.</summary>

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Bootstrap;
 
 /// <summary>Describes a bootstrap from spec.bootstrap.restore or from a StoreRestore.</summary>
 static class RestoreReport

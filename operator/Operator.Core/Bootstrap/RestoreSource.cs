@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Bootstrap;
 
 /// <summary>What is to be restored: said in full, or by the name of a StoreBackup.</summary>
 public abstract record RestoreSource

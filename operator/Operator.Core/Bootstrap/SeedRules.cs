@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Bootstrap;
 
 /// <summary>The node of the first member is lost before the cluster has formed: another one begins elsewhere.</summary>
 /// <remarks>

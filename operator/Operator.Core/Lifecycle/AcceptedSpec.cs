@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Lifecycle;
 
 /// <summary>The last valid spec. It stays in force while an edit is invalid in a way that admission cannot detect: a
 /// typo must not stop healing and certificate renewal.</summary>

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Lifecycle;
 
 /// <summary>Detects members that belong to another cluster.</summary>
 static class ClusterIdentity

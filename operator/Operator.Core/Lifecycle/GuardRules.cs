@@ -1,7 +1,9 @@
 using k8s;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Lifecycle;
 
 /// <summary>Rules that halt the planner while the spec, the ownership or the cluster's identity is in doubt.</summary>
 static class GuardRules

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Lifecycle;
 
 /// <summary>Deletion, pausing, suspension, validation, and the ownership and metadata of child objects.</summary>
 sealed class LifecycleFeature : Feature

@@ -1,7 +1,9 @@
 using k8s;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Lifecycle;
 
 /// <summary>Maintains the labels and annotations of objects that the operator does not write as a whole.</summary>
 static class MetadataRules

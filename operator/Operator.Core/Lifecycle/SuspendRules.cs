@@ -1,4 +1,8 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+
+namespace Operator.Core.Lifecycle;
 
 /// <summary>
 /// spec.suspend: members stop, and start again from their own disks. Nothing is said to the store, for which it is a

@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Membership;
 
 /// <summary>Keeps a quorum through node drains. Of 3 wanted members 2 must stay, of 5 three, and of 1 that one: so a
 /// single member's node cannot be drained until somebody decides to, which is better than a store that is gone without

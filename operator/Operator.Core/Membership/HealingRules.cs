@@ -1,6 +1,8 @@
 using System.Globalization;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Membership;
 
 /// <summary>Replacing members that are gone. The new one is Scale's doing: a number of its own, an empty volume of its
 /// own.</summary>

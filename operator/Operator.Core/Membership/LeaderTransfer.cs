@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Membership;
 
 /// <summary>Transfers leadership as <see cref="Annotations.TransferLeader"/> requests.</summary>
 public static class LeaderTransfer

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Membership;
 
 /// <summary>A change that members agree on. They refuse it while it would cost the quorum.</summary>
 public abstract record MemberChange(string Description) : Step(Description);

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Storage;
+
+namespace Operator.Core.Membership;
 
 /// <summary>Adds, removes and replaces members, one at a time and only with a quorum.</summary>
 sealed class MembershipFeature : Feature

@@ -1,4 +1,9 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Storage;
+using Operator.Core.Workload;
+
+namespace Operator.Core.Membership;
 
 /// <summary>Adding and removing members. All of these stand below the Quorum rule: the member list is at hand and
 /// fresh.</summary>

@@ -1,6 +1,9 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Storage;
 
-namespace Operator.Core;
+namespace Operator.Core.Membership;
 
 /// <summary>Members that are to be replaced although they are not lost: on request, or for a new StorageClass. Scale
 /// adds the successor first and then removes the old member.</summary>

@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 
-namespace Operator.Core;
+namespace Operator.Core.Migration;
 
 /// <summary>The init container that copies a running etcd to the first member's disk and follows it until the
 /// switchover.</summary>

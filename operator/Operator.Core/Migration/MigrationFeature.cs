@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Migration;
 
 /// <summary>Bootstraps a cluster as a copy of a running etcd.</summary>
 sealed class MigrationFeature : Feature

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Core.Migration;
 
 /// <summary>The response of `store migrate` at /status in the first member's pod.</summary>
 public sealed record MigrationProgress

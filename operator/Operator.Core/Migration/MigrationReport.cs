@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Migration;
 
 /// <summary>The progress of a migration from spec.bootstrap.etcd.</summary>
 static class MigrationReport

@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Migration;
 
 /// <summary>Keeps the migrating pod's source and switchover annotation in line with the spec.</summary>
 static class MigrationRules

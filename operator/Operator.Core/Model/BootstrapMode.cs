@@ -1,6 +1,6 @@
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>What a member may do when it starts with an empty disk. A disk with data overrides any mode.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>What others say, cut off for a status: events, webhooks and members may say a megabyte. The operator reads
 /// no status of that size, not even its own.</summary>

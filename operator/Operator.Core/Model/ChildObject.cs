@@ -1,7 +1,8 @@
 using k8s;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>What all child objects have in common, including the annotations that show whether one has to be written:
 /// because the operator now renders it differently, or because of <see cref="Drift"/>.</summary>

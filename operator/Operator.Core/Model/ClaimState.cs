@@ -1,6 +1,6 @@
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Whether a PVC holds data, and whether stopping its pod would destroy that data.</summary>
 static class ClaimState

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using k8s;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>All that one reconcile decides from: the cached objects and the members' responses at one point in time.
 /// Facts that concern a single feature are in that feature's observation.</summary>

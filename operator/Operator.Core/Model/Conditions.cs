@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 public static class ConditionTypes
 {

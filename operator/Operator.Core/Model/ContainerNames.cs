@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The containers that the operator puts into a member's pod.</summary>
 public static class ContainerNames

@@ -1,6 +1,6 @@
 using Cronos;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The times of a cron expression in a time zone. Where clocks are put forward, a time in the hour that is
 /// left out is at its end; where they are put back, a time in the hour that comes twice is in the first of them, unless

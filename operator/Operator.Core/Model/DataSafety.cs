@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The data-safety rule, which the planner applies to every step. A PVC is deleted only if a majority confirms
 /// that other members serve its data, if a user requested it in a field that names this data, or if it was never bound.

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>The result of a rule. A rule that has nothing to do returns null.</summary>
 public abstract record Decision

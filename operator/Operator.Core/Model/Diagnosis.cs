@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The view, judged: what the rules and the report read.</summary>
 public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Members, string? InvalidSpec)

@@ -2,8 +2,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Detects and reverts changes to the managed content of a child object: its whole spec, its owner, and the
 /// labels and annotations that the operator sets.</summary>

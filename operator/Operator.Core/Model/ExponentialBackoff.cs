@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Each retry waits as long as all earlier attempts have taken together, up to 30 seconds.</summary>
 public static class ExponentialBackoff

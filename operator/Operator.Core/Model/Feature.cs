@@ -1,7 +1,8 @@
 using k8s;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Everything that one feature contributes to a StoreCluster. All members are pure and optional.</summary>
 /// <remarks>A feature that needs facts of its own declares an observation type: see

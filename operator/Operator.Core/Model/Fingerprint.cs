@@ -1,7 +1,7 @@
 using System.Text;
 using k8s;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>A short name for a text's content: FNV-1a, 64 bits. It tells versions of our own texts apart; it guards
 /// against nobody.</summary>

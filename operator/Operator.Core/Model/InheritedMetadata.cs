@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>spec.inheritedMetadata on what the operator makes.</summary>
 /// <remarks>

@@ -1,6 +1,7 @@
 using System.Globalization;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>How long things last: numbers in specs, words such as 2160h in the flags of the store and in
 /// cert-manager's.</summary>

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Combines values that several members or agents report, so that one compromised member cannot raise the
 /// result.</summary>

@@ -1,6 +1,6 @@
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>One member from every side: its objects, its place in the member list, its own words, and the sum of
 /// it.</summary>

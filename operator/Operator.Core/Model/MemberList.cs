@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Api.Schema;
+
+namespace Operator.Core.Model;
 
 /// <summary>The store's member list from a linearizable read.</summary>
 public sealed record MemberList(string ClusterId, IReadOnlyList<ListedMember> Members)

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>Requires a majority of members to report the same member list before anything is removed or
 /// deleted.</summary>

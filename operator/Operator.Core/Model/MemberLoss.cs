@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>A member whose disk or node is gone, so that it does not recover without being replaced.</summary>
 /// <param name="Since">When that began; what healing waits is counted from here.</param>

@@ -1,6 +1,7 @@
 using System.Globalization;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The n-th member that a cluster ever had, such as <c>orders-3</c>. Its StatefulSet has this name, its pod
 /// <c>orders-3-0</c>, its volume claim <c>data-orders-3-0</c>. A number is given away once, so nothing left of an old

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Allocates member numbers, which are never reused.</summary>
 static class MemberNumbers

@@ -1,7 +1,7 @@
 using k8s;
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 public static class Names
 {

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>The kinds of <see cref="OperationStatus"/>.</summary>
 public static class Operations

@@ -1,7 +1,8 @@
 using System.Text;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>A Secret with text entries that the operator creates.</summary>
 public static class OwnedSecret

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>The outcome of evaluating the rules once.</summary>
 /// <param name="Step">Null if there is nothing to do, or nothing may be done.</param>

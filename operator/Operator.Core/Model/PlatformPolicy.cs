@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>The operator's flags that protect other namespaces from a StoreCluster.</summary>
 /// <remarks>The namespace is the trust boundary: writing a StoreCluster is equivalent to the edit role there. Rules

@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>A member's pod while features add to it, before spec.podTemplate is merged over it.</summary>
 /// <param name="Cluster">With the spec that the pod is rendered from, which is an older one after a rollback.</param>

@@ -1,7 +1,8 @@
 using System.Globalization;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 public enum MemberState
 {

@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Waits for the pod of a member that has left the cluster for good.</summary>
 static class PodRemoval

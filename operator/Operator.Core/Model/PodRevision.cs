@@ -1,6 +1,6 @@
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Finds pods that were created from a template that the operator did not write.</summary>
 /// <remarks>Webhooks change pods, so a pod cannot be compared with its template. The StatefulSet controller's revision

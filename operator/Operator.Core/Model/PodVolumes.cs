@@ -1,6 +1,6 @@
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Builds the volumes and mounts of a member's pod.</summary>
 static class PodVolumes

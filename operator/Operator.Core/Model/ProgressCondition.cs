@@ -1,6 +1,6 @@
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The Reconciling and Stalled conditions of kstatus, which Helm and Flux wait on. At most one is present, and
 /// neither once the spec is reached.</summary>

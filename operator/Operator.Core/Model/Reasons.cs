@@ -1,7 +1,8 @@
 using System.Reflection;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The catalog of all declared reasons. Status holds only a reason's name, so its properties are looked up
 /// here.</summary>

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>A step that Kubernetes refused, or that somebody undoes each time. The rules below go on without it
 /// (<see cref="Blocking"/>).</summary>

@@ -1,7 +1,7 @@
 using k8s;
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The data of one cluster on PVCs that no member uses, as their annotations describe it.</summary>
 /// <remarks>

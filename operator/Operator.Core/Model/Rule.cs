@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>One step of the operator's policy. Rules run in the order of their priorities until one acts or halts.
 /// </summary>

@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The names of the Secrets that the operator creates.</summary>
 public static class SecretNames

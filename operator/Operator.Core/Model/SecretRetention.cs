@@ -1,7 +1,7 @@
 using k8s;
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The CAs and the applications' Secret live as long as the data, because clients keep copies of them. Like
 /// PVCs, they have an owner reference only with spec.storage.retentionPolicy.whenDeleted: Delete.</summary>

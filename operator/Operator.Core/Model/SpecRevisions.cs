@@ -1,8 +1,9 @@
 using System.Text.Json;
 using k8s;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Earlier specs that the operator may have to return to, stored as ControllerRevisions and named by their
 /// hash. Status names at most two: the last valid spec (<c>AcceptedSpec</c>) and the last one with which all

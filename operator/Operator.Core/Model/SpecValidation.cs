@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>The checks that the CRD's schema and CEL rules cannot express. The operator relies on the API server for
 /// all others.</summary>

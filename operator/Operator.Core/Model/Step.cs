@@ -1,8 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using k8s;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The single change that a reconcile makes, as data. Executing a step twice is harmless.</summary>
 /// <remarks>The nested steps act on Kubernetes objects and on status.operation, and serve all features. A feature

@@ -1,7 +1,8 @@
 using k8s.Models;
+using Operator.Api;
 using Store.Protocol;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Interprets the exit of a member's store by its <see cref="ExitCode"/>. The termination message is only
 /// quoted.</summary>

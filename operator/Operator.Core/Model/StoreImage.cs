@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>The image that a cluster runs, put together from its spec and the operator's default.</summary>
 public static class StoreImage

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>The two ports of a member. Each has its own CA, so that a client certificate cannot be used to act as a
 /// member.</summary>

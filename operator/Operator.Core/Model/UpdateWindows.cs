@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Model;
 
 /// <summary>spec.update.windows: when members that serve may be taken away for a change.</summary>
 static class UpdateWindows

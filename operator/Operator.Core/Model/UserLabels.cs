@@ -1,4 +1,4 @@
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>Labels and annotations that users add, in one order, whatever the order in which they were written: a
 /// fingerprint must not change with it.</summary>

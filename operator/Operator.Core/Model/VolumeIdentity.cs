@@ -1,8 +1,9 @@
 using System.Globalization;
 using k8s;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The annotations that tie a PVC to its cluster, so that the data is found after the StoreCluster is
 /// deleted.</summary>

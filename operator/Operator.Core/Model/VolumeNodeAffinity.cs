@@ -1,6 +1,6 @@
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>The state of the nodes that a PersistentVolume is bound to. It is read from the objects, because the
 /// scheduler's messages do not distinguish a full node from a lost one.</summary>

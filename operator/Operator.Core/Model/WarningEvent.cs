@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Model;
 
 /// <summary>A warning that Kubernetes gave about one of the cluster's objects, as an event: the only place where it
 /// says why a pod is not made, a volume not provided or a Secret not mounted.</summary>

@@ -1,8 +1,11 @@
 using System.Text.Json.Serialization;
 using k8s;
 using k8s.Models;
+using Operator.Api;
+using Operator.Api.Schema;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Monitoring;
 
 /// <summary>
 /// Has the Prometheus operator scrape one cluster's members, and its backup agents where it has any, under the jobs

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Monitoring;
 
 /// <summary>Has Prometheus scrape the members, through annotations or a PodMonitor.</summary>
 sealed class MonitoringFeature : Feature

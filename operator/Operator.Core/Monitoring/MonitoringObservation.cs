@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Monitoring;
 
 /// <summary>The cluster's PodMonitor.</summary>
 public sealed record MonitoringObservation

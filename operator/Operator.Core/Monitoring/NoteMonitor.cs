@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Monitoring;
 
 public sealed record NoteMonitor(bool? Monitored) : Step.Journal("changing how members are scraped")
 {

@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Network;
 
 /// <summary>Where clients go: members that are ready. A learner is ready too, and answers what it may, passing on what
 /// it may not.</summary>

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Tls;
+
+namespace Operator.Core.Network;
 
 /// <summary>The endpoints and the Secret that clients use to connect.</summary>
 static class ConnectionInfo

@@ -1,6 +1,10 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Auth;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Core;
+namespace Operator.Core.Network;
 
 /// <summary>Keeps members that serve anonymous clients inside Kubernetes, unless the spec allows otherwise. CEL
 /// enforces this for the spec, but pods run the previous spec until a rolling update has restarted them.</summary>

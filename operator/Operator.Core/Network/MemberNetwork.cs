@@ -1,6 +1,9 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Core;
+namespace Operator.Core.Network;
 
 /// <summary>The namespaces that need access to members, other than those of clients.</summary>
 /// <param name="Operator">The operator's own namespace.</param>

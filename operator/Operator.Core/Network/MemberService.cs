@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Core.Membership;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Network;
 
 /// <summary>A member's door to the outside (spec.services.members), and the address that it advertises.</summary>
 /// <remarks>

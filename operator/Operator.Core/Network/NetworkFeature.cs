@@ -1,7 +1,9 @@
 using k8s;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Network;
 
 /// <summary>The Services and the NetworkPolicy.</summary>
 sealed class NetworkFeature : Feature

@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Network;
 
 /// <summary>The cluster's NetworkPolicies, and the peers that they admit.</summary>
 public sealed record NetworkObservation

@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Network;
 
 /// <summary>Gives every member its name, ready or not: members have to find one another before any of them can be
 /// ready.</summary>

@@ -1,6 +1,9 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 
-namespace Operator.Core;
+namespace Operator.Core.Restore;
 
 /// <summary>Forming a cluster that has lost its quorum for good anew, from one member's disk.</summary>
 /// <remarks>

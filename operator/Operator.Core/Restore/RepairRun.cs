@@ -1,6 +1,8 @@
 using System.Globalization;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Restore;
 
 /// <summary>What comes next for a StoreRestore that forms a cluster anew from a surviving member. The effects are the
 /// StoreCluster's (<see cref="RepairRules"/>).</summary>

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Restore;
 
 /// <summary>Carries out a StoreRestore: point-in-time recovery in place, or recovery from a lost quorum.</summary>
 sealed class RestoreFeature : Feature

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Restore;
 
 /// <summary>The StoreRestore that the cluster is to carry out.</summary>
 public sealed record RestoreObservation

@@ -1,6 +1,9 @@
 using System.Globalization;
+using Operator.Api;
+using Operator.Core.Backup;
+using Operator.Core.Bootstrap;
 
-namespace Operator.Core;
+namespace Operator.Core.Restore;
 
 /// <summary>Whether a StoreRestore can be done, and from what.</summary>
 abstract record RestorePlan

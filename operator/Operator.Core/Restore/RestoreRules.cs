@@ -1,6 +1,10 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Bootstrap;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 
-namespace Operator.Core;
+namespace Operator.Core.Restore;
 
 /// <summary>Restores a running cluster from a backup, by retiring one epoch and bootstrapping the next.</summary>
 /// <remarks>

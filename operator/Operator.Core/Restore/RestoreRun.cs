@@ -1,6 +1,11 @@
 using System.Globalization;
+using Operator.Api;
+using Operator.Core.Backup;
+using Operator.Core.Bootstrap;
+using Operator.Core.Lifecycle;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Restore;
 
 /// <summary>The observed state from which a StoreRestore is reconciled.</summary>
 /// <param name="Cluster">Null when there is none of that name.</param>

@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Restore;
 
 /// <summary>Gives up an epoch of the cluster and names the next, of which nothing is there yet.</summary>
 public sealed record BeginRestoration(RestoreSpec Source, RestorationStatus Restoration)

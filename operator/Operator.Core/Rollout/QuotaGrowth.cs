@@ -1,4 +1,9 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Storage;
+using Operator.Core.Workload;
+
+namespace Operator.Core.Rollout;
 
 /// <summary>Orders volume growth before the restarts that raise the store's quota with it.</summary>
 static class QuotaGrowth

@@ -1,6 +1,13 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Auth;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+using Operator.Core.Network;
+using Operator.Core.Tls;
+using Operator.Core.Workload;
 
-namespace Operator.Core;
+namespace Operator.Core.Rollout;
 
 /// <summary>Bringing pods up to the wanted template.</summary>
 static class RestartRules

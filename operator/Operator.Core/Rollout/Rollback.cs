@@ -1,6 +1,9 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 
-namespace Operator.Core;
+namespace Operator.Core.Rollout;
 
 /// <summary>Going back by itself to what served, when an update does not serve (spec.update.onFailure:
 /// Rollback).</summary>

@@ -1,4 +1,8 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Workload;
+
+namespace Operator.Core.Rollout;
 
 /// <summary>Applies the members' StatefulSets, and performs rolling updates and rollbacks.</summary>
 sealed class RolloutFeature : Feature

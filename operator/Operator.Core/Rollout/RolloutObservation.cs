@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Rollout;
 
 /// <summary>The cluster's share in the operator-wide limit on concurrent rollouts.</summary>
 public sealed record RolloutObservation

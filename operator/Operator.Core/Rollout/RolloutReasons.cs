@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Rollout;
 
 public static class RolloutReasons
 {

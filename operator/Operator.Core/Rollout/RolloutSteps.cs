@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Rollout;
 
 /// <summary>From now on members are made from it, where the spec names no image.</summary>
 public sealed record TakeDefaultImage(string Image) : Step.Journal($"adopting the default image {Image}")

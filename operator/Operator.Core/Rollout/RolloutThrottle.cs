@@ -1,4 +1,8 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Workload;
+
+namespace Operator.Core.Rollout;
 
 /// <summary>Limits how many clusters adopt a new operator's default image or pod template at once, so that a faulty
 /// release affects only a few.</summary>

@@ -1,6 +1,10 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Tls;
+using Operator.Core.Workload;
 
-namespace Operator.Core;
+namespace Operator.Core.Rollout;
 
 /// <summary>Holds back a StatefulSet's new template until its pod is about to be restarted.</summary>
 /// <remarks>

@@ -1,4 +1,9 @@
-namespace Operator.Core;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+using Operator.Core.Network;
+using Operator.Core.Workload;
+
+namespace Operator.Core.Rollout;
 
 /// <summary>Keeps each member's StatefulSet in place.</summary>
 static class StatefulSetRules

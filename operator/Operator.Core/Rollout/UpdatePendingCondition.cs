@@ -1,4 +1,8 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Lifecycle;
+using Operator.Core.Model;
+
+namespace Operator.Core.Rollout;
 
 /// <summary>Present while pods run an outdated template, also when Ready is True because the update has to
 /// wait.</summary>

@@ -1,4 +1,10 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Auth;
+using Operator.Core.Model;
+using Operator.Core.Network;
+using Operator.Core.Storage;
+
+namespace Operator.Core.Status;
 
 /// <summary>True when a quorum served a linearizable read in this reconcile, and the Service leads to it.</summary>
 static class AvailableCondition

@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Status;
 
 /// <summary>Chooses the cause that a StoreCluster's <see cref="ProgressCondition"/> reports.</summary>
 static class ClusterProgress

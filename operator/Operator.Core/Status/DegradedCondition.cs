@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Status;
 
 /// <summary>Present while the cluster tolerates fewer failures than it should, whatever the cause.</summary>
 static class DegradedCondition

@@ -1,7 +1,9 @@
 using k8s;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Status;
 
 /// <summary>The conditions of a StoreBackup or StoreRestore: Complete or Failed as in a Job, for <c>kubectl wait</c>,
 /// and <see cref="ProgressCondition"/> for Helm and Flux.</summary>

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Status;
 
 /// <summary>Reports lost members when those that remain are not a quorum.</summary>
 static class QuorumLoss

@@ -1,6 +1,15 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Auth;
+using Operator.Core.Bootstrap;
+using Operator.Core.Lifecycle;
+using Operator.Core.Membership;
+using Operator.Core.Migration;
+using Operator.Core.Model;
+using Operator.Core.Storage;
+using Operator.Core.Workload;
 
-namespace Operator.Core;
+namespace Operator.Core.Status;
 
 /// <summary>True when the members are in the state that the spec asks for: serving from the current template, or
 /// suspended, paused or following an etcd. Whether clients are served is <see cref="AvailableCondition"/>.</summary>

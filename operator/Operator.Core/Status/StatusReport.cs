@@ -1,6 +1,10 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Migration;
+using Operator.Core.Model;
+using Operator.Core.Network;
 
-namespace Operator.Core;
+namespace Operator.Core.Status;
 
 /// <summary>The status that an observation deserves. It comes before anything is changed, so that a failing change
 /// never hides the truth.</summary>

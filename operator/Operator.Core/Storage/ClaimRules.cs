@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Storage;
 
 /// <summary>Maintains the owner references and the <see cref="VolumeIdentity"/> of PVCs.</summary>
 static class ClaimRules

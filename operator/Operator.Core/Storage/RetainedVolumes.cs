@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Storage;
 
 /// <summary>Builds status.keptVolumes: the cluster's PVCs that no member uses.</summary>
 static class RetainedVolumes

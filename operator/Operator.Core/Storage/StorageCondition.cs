@@ -1,6 +1,8 @@
 using System.Globalization;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Storage;
 
 /// <summary>True when every member that answers can write, and none has lost its disk; Unknown when nobody
 /// answers.</summary>

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Storage;
 
 /// <summary>The members' PVCs: ownership, retention, expansion and health.</summary>
 sealed class StorageFeature : Feature

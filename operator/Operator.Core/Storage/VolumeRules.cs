@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Storage;
 
 /// <summary>Recreates unbound PVCs, deletes those of removed members, and applies storage class changes.</summary>
 static class VolumeRules

@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Storage;
 
 /// <summary>Expands PVCs, and determines the size of new ones.</summary>
 /// <remarks>A StatefulSet's claim template is immutable, but need not change: the PVC itself grows, and a member that

@@ -1,6 +1,8 @@
 using System.Globalization;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>Rotates a self-signed CA without interrupting any connection.</summary>
 /// <remarks>

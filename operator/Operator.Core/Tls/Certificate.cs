@@ -3,8 +3,9 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using k8s.Models;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>A certificate and its key as a Secret holds them, and what can be read off them.</summary>
 /// <param name="Pem">The certificate, with the intermediate ones after it if there are any.</param>

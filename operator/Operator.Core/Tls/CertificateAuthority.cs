@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>The CA of one side as its Secret stores it, with its successor or predecessor during a rotation.</summary>
 /// <remarks>

@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Tls;
 
 /// <summary>Brings new certificates to pods that run.</summary>
 /// <remarks>

@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>The subjects and subject alternative names of a cluster's certificates.</summary>
 public static class CertificateNames

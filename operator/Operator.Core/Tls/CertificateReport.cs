@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>Builds status.tls.</summary>
 static class CertificateReport

@@ -1,7 +1,9 @@
 using k8s;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>Certificates: those that are missing, do not fit or grow old are signed anew, and authorities are replaced.
 /// One Secret a pass.</summary>

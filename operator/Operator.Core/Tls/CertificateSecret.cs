@@ -1,7 +1,9 @@
 using System.Globalization;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>A Secret with certificates in it.</summary>
 public static class CertificateSecret

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Tls;
 
 /// <summary>Starts the replacement of an authority, or takes it to its next phase.</summary>
 public sealed record Rotate(TlsSide Side, RotationStatus Rotation)

@@ -3,9 +3,11 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 using Store.Tls;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>Validates a Secret from another issuer as the store would, before a member is restarted with it.</summary>
 static class CertificateValidation

@@ -1,4 +1,7 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Tls;
 
 /// <summary>True when every certificate exists and is valid. The reason reports what is in progress.</summary>
 static class CertificatesReadyCondition

@@ -1,7 +1,9 @@
 using k8s.Models;
-using static Operator.Core.ClientTlsSpec;
+using Operator.Api;
+using Operator.Core.Model;
+using static Operator.Api.ClientTlsSpec;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>spec.tls.client.mode as members run it. During a rolling update they differ from the spec and from each
 /// other.</summary>

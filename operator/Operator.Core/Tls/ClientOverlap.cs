@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>The phase of a client CA rotation in which clients can use either CA.</summary>
 /// <remarks>etcd's Go client reads its CA file only at startup, and the operator cannot see which clients have been

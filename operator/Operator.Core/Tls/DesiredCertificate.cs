@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Tls;
 
 /// <summary>A certificate that the operator or cert-manager has to issue.</summary>
 /// <param name="Secret">Name of the Secret that holds it.</param>

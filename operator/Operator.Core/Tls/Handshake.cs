@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Core.Model;
+
+namespace Operator.Core.Tls;
 
 /// <summary>What a handshake with a member told.</summary>
 /// <param name="Serial">Of the certificate that it showed; null when it did not come so far.</param>

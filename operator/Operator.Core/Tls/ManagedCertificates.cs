@@ -1,8 +1,11 @@
 using System.Text.Json.Serialization;
 using k8s;
 using k8s.Models;
+using Operator.Api;
+using Operator.Api.Schema;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>Certificates that cert-manager signs: the operator makes Certificate objects, and reads the Secrets that
 /// come of them.</summary>

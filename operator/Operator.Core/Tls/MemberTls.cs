@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>TLS as a member's pod says it: Secrets mounted as folders, and the store's flags. The store reads the files
 /// at every handshake, so what the kubelet brings later needs no restart.</summary>

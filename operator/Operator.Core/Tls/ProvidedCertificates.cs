@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>Validates the certificates that the user provides through issuer.provided.</summary>
 public static class ProvidedCertificates

@@ -1,7 +1,9 @@
 using k8s;
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Tls;
 
 /// <summary>Issues, renews and mounts certificates, and rotates CAs.</summary>
 sealed class TlsFeature : Feature

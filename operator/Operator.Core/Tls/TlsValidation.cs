@@ -1,4 +1,6 @@
-namespace Operator.Core;
+using Operator.Api;
+
+namespace Operator.Core.Tls;
 
 /// <summary>The checks of spec.tls that CEL in Kubernetes 1.29 cannot express.</summary>
 static class TlsValidation

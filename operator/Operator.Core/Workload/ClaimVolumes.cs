@@ -1,6 +1,6 @@
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>A kubelet mounts a claim for one volume of a pod, and waits for ever for a second one. Backups on a volume
 /// are restored from where the next ones go.</summary>

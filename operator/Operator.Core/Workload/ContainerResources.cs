@@ -1,6 +1,9 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Api.Schema;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>Requests and limits of the operator's containers.</summary>
 /// <remarks>The defaults include limits, because a ResourceQuota on limits rejects containers without them, and fit a

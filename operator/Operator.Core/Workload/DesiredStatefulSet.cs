@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>Renders a member's StatefulSet from the <see cref="EffectiveSpec"/>.</summary>
 static class DesiredStatefulSet

@@ -1,4 +1,9 @@
-namespace Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Storage;
+using Operator.Core.Tls;
+
+namespace Operator.Core.Workload;
 
 /// <summary>The spec that pods are rendered from: the current one, or the last stable one during a rollback.</summary>
 static class EffectiveSpec

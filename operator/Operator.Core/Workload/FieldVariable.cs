@@ -1,6 +1,6 @@
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>A container's variable that has the value of a field of its pod.</summary>
 static class FieldVariable

@@ -1,6 +1,9 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>One member: a StatefulSet of one pod, so that this member can be repaired, rolled or moved while the others
 /// are left alone, and so that its pod still comes back while no operator runs.</summary>

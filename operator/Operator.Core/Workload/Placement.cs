@@ -1,6 +1,8 @@
 using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>spec.spread as the scheduling constraints of a pod.</summary>
 static class Placement

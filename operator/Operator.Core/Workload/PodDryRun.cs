@@ -1,7 +1,8 @@
 using k8s;
 using k8s.Models;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>Whether Kubernetes would admit a member's new pod. A StatefulSet accepts any template, so this is checked
 /// before the old pod is deleted.</summary>

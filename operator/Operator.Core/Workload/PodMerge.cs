@@ -2,8 +2,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
+using Operator.Api;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>Merges spec.podTemplate.spec over the operator's pod, with the semantics of a strategic merge patch:
 /// objects merge by field, the lists below merge by key, and all other values are replaced.</summary>

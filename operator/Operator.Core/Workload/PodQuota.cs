@@ -1,7 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>Predicts whether ResourceQuotas admit the pod that replaces a running one. A dry run cannot: it counts both
 /// pods, so a full quota would forbid every restart.</summary>

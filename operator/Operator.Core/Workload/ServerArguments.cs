@@ -1,6 +1,8 @@
 using System.Globalization;
+using Operator.Api;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>spec.server as flags of the store. What the spec leaves out is left out here, so that a store's new default
 /// reaches clusters with its image and no operator restarts members by learning a new option.</summary>

@@ -1,6 +1,7 @@
 using k8s.Models;
+using Operator.Core.Model;
 
-namespace Operator.Core;
+namespace Operator.Core.Workload;
 
 /// <summary>Checks whether Kubernetes would admit this pod in place of the old one.</summary>
 /// <param name="Template">Identifies the template that it is created from.</param>

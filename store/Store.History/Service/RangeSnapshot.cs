@@ -9,8 +9,11 @@ namespace Store.History.Service;
 
 /// <summary>The keys of a range at one revision, in key order. They can be enumerated once.</summary>
 /// <param name="Source">The agent's responses, if the keys come from backups.</param>
-public sealed record RangeSnapshot(ResolvedRevision At, IAsyncEnumerable<KeyValue> Keys, IAsyncDisposable? Source = null)
-    : IAsyncDisposable
+public sealed record RangeSnapshot(
+    ResolvedRevision At,
+    IAsyncEnumerable<KeyValue> Keys,
+    IAsyncDisposable? Source = null
+) : IAsyncDisposable
 {
     public static async Task<RangeSnapshot> FromBackupsAsync(
         AgentSession agent,

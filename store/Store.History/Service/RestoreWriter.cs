@@ -14,7 +14,13 @@ namespace Store.History.Service;
 
 /// <summary>Checks the permissions and limits of a restore plan, and writes it through the log.</summary>
 /// <param name="bytesMax">The memory that one restore may take.</param>
-public sealed class RestoreWriter(INode node, MemberIdentity identity, AccessControl access, long bytesMax, ApiOptions options)
+public sealed class RestoreWriter(
+    INode node,
+    MemberIdentity identity,
+    AccessControl access,
+    long bytesMax,
+    ApiOptions options
+)
 {
     /// <summary>The memory of a planned change in addition to its encoded size.</summary>
     const int ChangeOverheadBytes = 64;

@@ -88,4 +88,11 @@ public sealed class RunningRequests
 }
 
 /// <param name="Step">What it waits for.</param>
-public readonly record struct RequestLine(TimeSpan Age, string Method, string Step, string From, long Bytes, string Key);
+public readonly record struct RequestLine(
+    TimeSpan Age,
+    string Method,
+    string Step,
+    string From,
+    long Bytes,
+    string Key
+);

@@ -72,7 +72,7 @@ static class CelRules
             new ResourceQuantity((string)arguments[0]!).ToDecimal()
         ));
         environment.RegisterFunction("isQuantity", [typeof(string)], arguments =>
-            new Core.Quantity((string)arguments[0]!).IsValid
+            new Api.Quantity((string)arguments[0]!).IsValid
         );
         environment.RegisterFunction("asApproximateFloat", [typeof(Amount)], arguments =>
             (double)((Amount)arguments[0]!).Value

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Crds;
 using Xunit;
 
 namespace Operator.Tests;

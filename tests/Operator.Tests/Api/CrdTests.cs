@@ -1,8 +1,11 @@
 using System.Text.Json;
 using k8s;
 using k8s.Models;
-using Operator.Controller;
+using Operator.Api;
+using Operator.Controller.Crds;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;
@@ -15,10 +18,10 @@ public sealed class CrdTests
     public void The_committed_definitions_are_the_generated_ones(string folder)
     {
         Assert.Equal(
-            Controller.CrdFiles.All.Select(file => file.Name).Order(),
+            Controller.Crds.CrdFiles.All.Select(file => file.Name).Order(),
             Directory.GetFiles(Repository.At(folder), "*.yaml").Select(path => Path.GetFileName(path)!).Order()
         );
-        foreach (var (name, yaml) in Controller.CrdFiles.All)
+        foreach (var (name, yaml) in Controller.Crds.CrdFiles.All)
         {
             Assert.True(
                 File.ReadAllText(Repository.At(folder, name)) == yaml,

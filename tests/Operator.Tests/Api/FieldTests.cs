@@ -1,8 +1,13 @@
 using System.Reflection;
 using System.Text.Json.Nodes;
 using k8s;
-using Operator.Controller;
+using Operator.Api;
+using Operator.Controller.Crds;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Monitoring;
+using Operator.Core.Network;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;

@@ -4,8 +4,13 @@ using System.Text;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
-using Operator.Controller;
+using Operator.Api;
+using Operator.Controller.Crds;
 using Operator.Core;
+using Operator.Core.Backup;
+using Operator.Core.Model;
+using Operator.Core.Rollout;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;

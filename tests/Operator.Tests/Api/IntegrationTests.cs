@@ -73,7 +73,7 @@ public sealed class IntegrationTests
     {
         var (text, crds) = (
             File.ReadAllText(Repository.At("operator", "integrations", file)),
-            string.Concat(Controller.CrdFiles.All.Select(crd => crd.Yaml))
+            string.Concat(Controller.Crds.CrdFiles.All.Select(crd => crd.Yaml))
         );
         Assert.All(names, name =>
         {

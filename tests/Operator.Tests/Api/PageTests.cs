@@ -1,8 +1,10 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using k8s;
-using Operator.Controller;
+using Operator.Api;
+using Operator.Controller.Crds;
 using Operator.Core;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;
@@ -91,7 +93,10 @@ public sealed partial class PageTests
         Assert.All(Subcommand().Matches(text), command =>
         {
             var verb = Assert.Contains(command.Groups["verb"].Value, verbs);
-            var flags = verb.Options.Concat(Cli.ConnectionOptions.All).Select(option => option.Name).Append("--help");
+            var flags = verb
+                .Options.Concat(Cli.Kubernetes.ConnectionOptions.All)
+                .Select(option => option.Name)
+                .Append("--help");
             Assert.All(command.Groups["flag"].Captures, flag => Assert.Contains(flag.Value, flags));
         });
         var values = ChartValues.All.Select(value => value.Name).ToHashSet(StringComparer.Ordinal);

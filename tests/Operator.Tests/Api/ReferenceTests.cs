@@ -1,8 +1,11 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json.Nodes;
 using LocalCluster;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Crds;
+using Operator.Controller.Instrumentation;
+using Operator.Controller.Metrics;
+using Operator.Controller.Startup;
 using Xunit;
 
 namespace Operator.Tests;

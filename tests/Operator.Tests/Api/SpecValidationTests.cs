@@ -1,4 +1,7 @@
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 using Xunit;
 
 namespace Operator.Tests;

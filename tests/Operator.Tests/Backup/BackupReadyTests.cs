@@ -1,7 +1,11 @@
 using System.Text.Json;
 using k8s.Models;
-using Operator.Controller;
+using Operator.Api;
+using Operator.Controller.Members;
 using Operator.Core;
+using Operator.Core.Backup;
+using Operator.Core.Model;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,7 +1,9 @@
 using System.Text.Json;
 using k8s.Models;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Backup;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

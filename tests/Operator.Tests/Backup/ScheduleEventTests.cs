@@ -1,4 +1,4 @@
-using Operator.Core;
+using Operator.Api;
 using Xunit;
 using static Operator.Tests.ScheduleStory;
 

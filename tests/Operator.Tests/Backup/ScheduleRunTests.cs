@@ -1,5 +1,6 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Backup;
 using Xunit;
 using static Operator.Tests.ScheduleStory;
 

@@ -1,6 +1,8 @@
 using System.Globalization;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Backup;
+using Operator.Core.Model;
 
 namespace Operator.Tests;
 

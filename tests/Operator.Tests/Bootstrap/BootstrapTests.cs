@@ -1,5 +1,9 @@
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Bootstrap;
+using Operator.Core.Model;
+using Operator.Core.Network;
 using Xunit;
 
 namespace Operator.Tests;

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using k8s;
 using k8s.Models;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Crds;
 using Xunit;
 
 namespace Operator.Tests;

@@ -4,8 +4,11 @@ using System.Text.RegularExpressions;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Queues;
+using Operator.Core.Network;
 using Xunit;
 
 namespace Operator.Tests;

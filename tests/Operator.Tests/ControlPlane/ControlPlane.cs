@@ -1,8 +1,9 @@
 using System.Text.Json;
 using k8s;
 using k8s.Models;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Crds;
+using Operator.Controller.KubernetesApi;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
-using Operator.Controller;
+using Operator.Controller.KubernetesApi;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using k8s;
-using Operator.Core;
+using Operator.Api;
 using Xunit;
 
 namespace Operator.Tests;

@@ -2,8 +2,9 @@ using System.Net;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,8 +1,10 @@
 using System.Text.Json;
 using k8s;
 using k8s.Models;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;

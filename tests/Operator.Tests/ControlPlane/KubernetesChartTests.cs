@@ -1,6 +1,6 @@
 using System.Text.Json;
 using k8s;
-using Operator.Core;
+using Operator.Api;
 using Xunit;
 
 namespace Operator.Tests;

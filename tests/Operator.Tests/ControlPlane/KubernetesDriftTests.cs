@@ -4,8 +4,12 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using k8s;
 using k8s.Models;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Bootstrap;
+using Operator.Core.Model;
+using Operator.Core.Monitoring;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,7 +1,8 @@
 using System.Text.Json.Nodes;
 using k8s.Models;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Crds;
+using Operator.Controller.KubernetesApi;
 using Xunit;
 
 namespace Operator.Tests;

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using System.Text;
 using k8s;
 using k8s.Models;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
 using Xunit;
 
 namespace Operator.Tests;

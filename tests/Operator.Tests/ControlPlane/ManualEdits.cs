@@ -83,7 +83,7 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
         {
             Remove(labels, key =>
                 !key.StartsWith("storecluster.io/", StringComparison.Ordinal)
-                && !Core.Labels.OfCluster("").ContainsKey(key)
+                && !Core.Model.Labels.OfCluster("").ContainsKey(key)
             );
             return content;
         }
@@ -94,7 +94,7 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
         content["metadata"]!["annotations"] = metadata["annotations"]?.DeepClone();
         content["spec"] = spec.DeepClone();
         Remove(content, key =>
-            Assigned.Contains(key) || key is Core.Annotations.Checksum or Core.Annotations.AcceptedRevisions
+            Assigned.Contains(key) || key is Core.Model.Annotations.Checksum or Core.Model.Annotations.AcceptedRevisions
         );
         return content;
     }

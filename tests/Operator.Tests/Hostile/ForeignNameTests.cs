@@ -1,7 +1,11 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Auth;
+using Operator.Core.Backup;
+using Operator.Core.Model;
+using Operator.Core.Restore;
 using Xunit;
 
 namespace Operator.Tests;

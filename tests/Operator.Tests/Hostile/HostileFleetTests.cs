@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Operator.Core;
+using Operator.Api;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,7 +1,8 @@
 using System.Net;
 using k8s.Models;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Observers;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using k8s.Models;
-using Operator.Core;
+using Operator.Core.Model;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

@@ -1,5 +1,7 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Network;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,7 +1,10 @@
 using k8s;
 using k8s.Models;
-using Operator.Controller;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Bootstrap;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,7 +1,10 @@
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Controllers;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Queues;
 using Xunit;
 
 namespace Operator.Tests;

@@ -6,8 +6,13 @@ using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Queues;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;

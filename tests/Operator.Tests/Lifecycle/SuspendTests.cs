@@ -1,4 +1,7 @@
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Lifecycle;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,5 +1,9 @@
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+using Operator.Core.Status;
 using Xunit;
 using static Operator.Tests.MembershipTests;
 

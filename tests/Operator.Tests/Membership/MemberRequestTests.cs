@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Membership;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

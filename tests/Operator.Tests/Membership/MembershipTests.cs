@@ -1,5 +1,8 @@
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Membership;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

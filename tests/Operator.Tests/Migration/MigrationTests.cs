@@ -1,5 +1,10 @@
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Bootstrap;
+using Operator.Core.Migration;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 using Xunit;
 
 namespace Operator.Tests;

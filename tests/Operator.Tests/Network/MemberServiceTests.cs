@@ -1,4 +1,4 @@
-using Operator.Core;
+using Operator.Api;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,8 +1,15 @@
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
-using Operator.Controller;
+using Operator.Api;
+using Operator.Controller.Crds;
 using Operator.Core;
+using Operator.Core.Auth;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+using Operator.Core.Network;
+using Operator.Core.Tls;
+using Operator.Core.Workload;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,7 +1,12 @@
 using CsCheck;
 using k8s;
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+using Operator.Core.Network;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;

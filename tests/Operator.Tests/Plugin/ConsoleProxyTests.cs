@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Operator.Cli;
+using Operator.Cli.Tunnel;
 using Xunit;
 
 namespace Operator.Tests;

@@ -25,7 +25,7 @@ sealed class PluginSandbox : IDisposable
             case "$*" in *port-forward*) echo "Forwarding from 127.0.0.1:$(cat '{At(
                 "port"
             )}') -> 2379"; exec sleep 60;; esac
-            exec '{Cli.ChildProcess.Find("kubectl")}' "$@"
+            exec '{Cli.Platform.ChildProcess.Find("kubectl")}' "$@"
             """
         );
     }

@@ -1,6 +1,11 @@
 using System.Text.Json.Nodes;
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Bootstrap;
+using Operator.Core.Model;
+using Operator.Core.Restore;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,5 +1,8 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Backup;
+using Operator.Core.Model;
+using Operator.Core.Restore;
 using Xunit;
 
 namespace Operator.Tests;

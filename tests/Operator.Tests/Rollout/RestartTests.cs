@@ -1,5 +1,7 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Membership;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

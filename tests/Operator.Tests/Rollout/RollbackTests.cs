@@ -1,4 +1,8 @@
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Rollout;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,6 +1,11 @@
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
+using Operator.Api;
+using Operator.Controller.Controllers;
+using Operator.Controller.KubernetesApi;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Rollout;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;

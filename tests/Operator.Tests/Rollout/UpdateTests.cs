@@ -1,4 +1,6 @@
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Membership;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

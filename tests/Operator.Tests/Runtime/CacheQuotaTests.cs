@@ -1,7 +1,7 @@
 using System.Text.Json;
 using k8s.Models;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.KubernetesApi;
 using Xunit;
 
 namespace Operator.Tests;

@@ -2,7 +2,7 @@ using System.Net;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
+using Operator.Controller.KubernetesApi;
 using Xunit;
 
 namespace Operator.Tests;

@@ -2,8 +2,16 @@ using System.Text.Json.Nodes;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Errors;
+using Operator.Controller.Executors;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
+using Operator.Controller.Members;
+using Operator.Controller.Observers;
+using Operator.Controller.Queues;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,6 +1,6 @@
 using System.Net;
 using k8s.Models;
-using Operator.Controller;
+using Operator.Controller.KubernetesApi;
 using Xunit;
 
 namespace Operator.Tests;

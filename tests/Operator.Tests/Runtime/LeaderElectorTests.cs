@@ -3,7 +3,8 @@ using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
 using Xunit;
 
 namespace Operator.Tests;

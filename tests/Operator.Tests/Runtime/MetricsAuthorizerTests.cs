@@ -1,6 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
+using Operator.Controller.Metrics;
 using Xunit;
 
 namespace Operator.Tests;

@@ -3,8 +3,12 @@ using System.Diagnostics.Metrics;
 using System.Text;
 using k8s.Models;
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.Instrumentation;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Metrics;
+using Operator.Core.Backup;
 using Xunit;
 
 namespace Operator.Tests;

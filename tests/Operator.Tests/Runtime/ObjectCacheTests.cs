@@ -1,5 +1,6 @@
 using k8s.Models;
-using Operator.Controller;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
 using Xunit;
 
 namespace Operator.Tests;

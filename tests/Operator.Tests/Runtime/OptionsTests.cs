@@ -1,4 +1,4 @@
-using Operator.Controller;
+using Operator.Controller.Startup;
 using Xunit;
 
 namespace Operator.Tests;

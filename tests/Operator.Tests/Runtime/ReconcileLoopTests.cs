@@ -3,8 +3,12 @@ using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Controllers;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
+using Operator.Controller.Queues;
 using Xunit;
 
 namespace Operator.Tests;

@@ -3,7 +3,8 @@ using System.Net;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using Operator.Controller;
+using Operator.Controller.KubernetesApi;
 
 namespace Operator.Tests;
 

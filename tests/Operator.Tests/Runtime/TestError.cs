@@ -1,4 +1,4 @@
-using Operator.Controller;
+using Operator.Controller.Errors;
 
 namespace Operator.Tests;
 

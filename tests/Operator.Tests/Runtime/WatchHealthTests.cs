@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
+using Operator.Controller.Informers;
 using Xunit;
 
 namespace Operator.Tests;

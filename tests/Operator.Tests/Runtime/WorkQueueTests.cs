@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Queues;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

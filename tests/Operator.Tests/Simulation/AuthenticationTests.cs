@@ -1,5 +1,6 @@
 using Google.Protobuf;
-using Operator.Core;
+using Operator.Core.Auth;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;
@@ -101,7 +102,7 @@ public sealed class AuthenticationTests
         users.Users["root"] = new("by hand", Root: true);
         Assert.Null(users.Enable());
         simulation.RunUntil(
-            () => simulation.Cluster(Cluster).Status!.Members![0].Reason == Core.Reason.AccessDenied,
+            () => simulation.Cluster(Cluster).Status!.Members![0].Reason == Api.Reason.AccessDenied,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Cluster)
         );

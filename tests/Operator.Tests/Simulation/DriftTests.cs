@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 using Xunit;
 
 namespace Operator.Tests;

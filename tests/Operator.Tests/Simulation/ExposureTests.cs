@@ -1,4 +1,5 @@
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Operator.Controller;
+using Operator.Controller.KubernetesApi;
 
 namespace Operator.Tests;
 

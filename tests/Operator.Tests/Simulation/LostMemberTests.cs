@@ -1,4 +1,5 @@
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

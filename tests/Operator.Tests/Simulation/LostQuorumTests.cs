@@ -1,6 +1,10 @@
 using System.Text.Json.Nodes;
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Restore;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;

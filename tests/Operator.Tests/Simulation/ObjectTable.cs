@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Operator.Controller;
+using Operator.Controller.KubernetesApi;
 
 namespace Operator.Tests;
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Operator.Core;
+using Operator.Core.Model;
 
 namespace Operator.Tests;
 

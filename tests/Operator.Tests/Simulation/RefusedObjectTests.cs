@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

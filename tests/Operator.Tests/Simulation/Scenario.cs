@@ -1,4 +1,7 @@
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Auth;
+using Operator.Core.Migration;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

@@ -4,8 +4,8 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Web;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
 namespace Operator.Tests;
 

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Operator.Core;
+using Operator.Core.Auth;
 using Store.Protocol.Etcdserverpb;
 
 namespace Operator.Tests;

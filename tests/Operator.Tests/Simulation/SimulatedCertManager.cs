@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Tls;
 
 namespace Operator.Tests;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Controller.KubernetesApi;
+using Operator.Core.Model;
 
 namespace Operator.Tests;
 

@@ -3,8 +3,9 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Controller.Members;
+using Operator.Core.Auth;
+using Operator.Core.Model;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
 

@@ -3,8 +3,18 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Controllers;
+using Operator.Controller.Executors;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
+using Operator.Controller.Members;
+using Operator.Controller.Metrics;
+using Operator.Controller.Observers;
+using Operator.Controller.Queues;
+using Operator.Core.Model;
+using Operator.Core.Network;
 
 namespace Operator.Tests;
 

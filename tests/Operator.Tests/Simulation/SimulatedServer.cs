@@ -8,8 +8,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Controller.Members;
+using Operator.Core.Model;
 using Store.Tls;
 
 namespace Operator.Tests;

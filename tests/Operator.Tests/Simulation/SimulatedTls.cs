@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
-using Operator.Controller;
+using Operator.Controller.Members;
 
 namespace Operator.Tests;
 
@@ -88,8 +88,8 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
     /// the member's certificate.</summary>
     public string? Handshake(StoreProcess process, MemberEndpoint endpoint, Action<string>? shown)
     {
-        var volume = endpoint.Port == Core.Ports.Peer ? Peer : Client;
-        var isClientPort = endpoint.Port == Core.Ports.Client;
+        var volume = endpoint.Port == Core.Model.Ports.Peer ? Peer : Client;
+        var isClientPort = endpoint.Port == Core.Model.Ports.Client;
         if (endpoint.Tls is not { } tls)
             return isClientPort && process.Listens("http") ? null : "the member serves only TLS";
         if (process.Certificates is null || (isClientPort && !process.Listens("https")))
@@ -114,7 +114,7 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
     /// <summary>A client that starts now with the cluster's Secret.</summary>
     public SimulatedClient ClientOf(string cluster)
     {
-        var data = Find("secrets", Core.SecretNames.Applications(cluster))!["data"]!;
+        var data = Find("secrets", Core.Model.SecretNames.Applications(cluster))!["data"]!;
         string Entry(string name) => Encoding.UTF8.GetString(Convert.FromBase64String((string)data[name]!));
         return new SimulatedClient(Entry("ca.crt"), Entry("tls.crt"));
     }
@@ -172,7 +172,7 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
         var owned = secret["metadata"]!["ownerReferences"]
             ?? Find("certificates", ObjectTable.KeyOf(secret).Name)?["metadata"]!["ownerReferences"];
         // A retained Secret has no owner.
-        var isRetained = secret["metadata"]!["annotations"]?[Core.Annotations.ClusterToken] is not null;
+        var isRetained = secret["metadata"]!["annotations"]?[Core.Model.Annotations.ClusterToken] is not null;
         var cluster = Find("storeclusters", ObjectTable.KeyOf(secret).Name[..^"-client-tls".Length]);
         var isInUse =
             isRetained

@@ -3,8 +3,12 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
 using Microsoft.Extensions.Time.Testing;
-using Operator.Controller;
-using Operator.Core;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Metrics;
+using Operator.Core.Model;
+using Operator.Core.Network;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using k8s;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Lifecycle;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

@@ -3,7 +3,10 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Operator.Core;
+using Operator.Core.Auth;
+using Operator.Core.Model;
+using Operator.Core.Storage;
+using Operator.Core.Tls;
 
 namespace Operator.Tests;
 

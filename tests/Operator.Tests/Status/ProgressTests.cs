@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using k8s;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
 using Xunit;
 
 namespace Operator.Tests;

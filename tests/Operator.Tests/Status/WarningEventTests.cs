@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using k8s.Models;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,4 +1,6 @@
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Storage;
 using Xunit;
 
 namespace Operator.Tests;

@@ -1,5 +1,8 @@
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;
@@ -100,7 +103,7 @@ public sealed class CARotationTests
         Lose();
         var issue = Assert.IsType<IssueCertificate>(world.Plan().Step);
         Assert.Equal(("orders-2-peer-tls", "it is missing"), (issue.Wanted.Secret, issue.Why));
-        world.Replace(Controller.CertificateSecretBuilder.Leaf(world.View(), issue));
+        world.Replace(Controller.Certificates.CertificateSecretBuilder.Leaf(world.View(), issue));
         Assert.Equal(lost.Next!.Key, world.Leaf("orders-2-peer-tls").SignedBy);
         // It trusts both, as all others do: nothing is written again.
         Assert.Null(world.Plan().Step);

@@ -1,5 +1,8 @@
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;
@@ -72,7 +75,7 @@ public sealed class CertificateRulesTests
         {
             var issue = Assert.IsType<IssueCertificate>(world.Plan().Step);
             Assert.Equal(name, issue.Wanted.Secret);
-            world.Secret(Controller.CertificateSecretBuilder.Leaf(world.View(), issue));
+            world.Secret(Controller.Certificates.CertificateSecretBuilder.Leaf(world.View(), issue));
         }
 
         Assert.Equal(new CreateCA(TlsSide.Peer, Beside: null, Version: null), world.Plan().Step);

@@ -1,6 +1,9 @@
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Network;
+using Operator.Core.Tls;
 using Xunit;
-using static Operator.Core.ClientTlsSpec;
+using static Operator.Api.ClientTlsSpec;
 
 namespace Operator.Tests;
 

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using k8s.Models;
-using Operator.Core;
+using Operator.Core.Tls;
 
 namespace Operator.Tests;
 

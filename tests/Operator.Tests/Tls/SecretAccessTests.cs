@@ -1,4 +1,5 @@
-using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 using Xunit;
 
 namespace Operator.Tests;

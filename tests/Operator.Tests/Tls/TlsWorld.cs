@@ -1,6 +1,10 @@
 using k8s.Models;
-using Operator.Controller;
+using Operator.Api;
+using Operator.Controller.Certificates;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Status;
+using Operator.Core.Tls;
 
 namespace Operator.Tests;
 

@@ -1,5 +1,7 @@
 using System.Text;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Tls;
 
 namespace Operator.Tests;
 

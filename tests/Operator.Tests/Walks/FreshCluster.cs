@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using Operator.Core;
+using Operator.Core.Model;
 
 namespace Operator.Tests;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Operator.Core;
+using Operator.Api;
 using Xunit;
 
 namespace Operator.Tests;

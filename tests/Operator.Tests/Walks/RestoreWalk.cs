@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using k8s;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Restore;
 using Xunit;
 
 namespace Operator.Tests;

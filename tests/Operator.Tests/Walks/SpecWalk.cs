@@ -1,7 +1,14 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using k8s.Models;
+using Operator.Api;
 using Operator.Core;
+using Operator.Core.Membership;
+using Operator.Core.Model;
+using Operator.Core.Rollout;
+using Operator.Core.Storage;
+using Operator.Core.Tls;
+using Operator.Core.Workload;
 using Xunit;
 
 namespace Operator.Tests;

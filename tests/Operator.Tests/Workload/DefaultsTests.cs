@@ -1,5 +1,6 @@
 using k8s.Models;
-using Operator.Core;
+using Operator.Api;
+using Operator.Core.Workload;
 using Xunit;
 
 namespace Operator.Tests;

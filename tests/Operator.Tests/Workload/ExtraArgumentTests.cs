@@ -1,4 +1,6 @@
-using Operator.Core;
+using Operator.Api;
+using Operator.Api.Schema;
+using Operator.Core.Workload;
 using Xunit;
 
 namespace Operator.Tests;

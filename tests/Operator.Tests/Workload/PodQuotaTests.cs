@@ -1,6 +1,6 @@
 using k8s;
 using k8s.Models;
-using Operator.Core;
+using Operator.Core.Workload;
 using Xunit;
 
 namespace Operator.Tests;

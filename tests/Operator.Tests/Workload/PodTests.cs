@@ -1,7 +1,10 @@
 using k8s;
 using k8s.Models;
-using Operator.Controller;
+using Operator.Api;
+using Operator.Controller.Crds;
 using Operator.Core;
+using Operator.Core.Model;
+using Operator.Core.Workload;
 using Xunit;
 
 namespace Operator.Tests;

@@ -107,7 +107,10 @@ sealed class BackupCatalogs : Parser
 
         string IBackupTarget.Location => "memory";
 
-        public Task<IReadOnlyList<Agent.Targets.StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken)
+        public Task<IReadOnlyList<Agent.Targets.StoredObject>> ListAsync(
+            string prefix,
+            CancellationToken cancellationToken
+        )
         {
             var listed = new ObjectListing("memory", root: "", asked: "");
             foreach (var (name, content) in Objects)

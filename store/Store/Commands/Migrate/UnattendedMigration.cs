@@ -43,10 +43,8 @@ sealed class UnattendedMigration(
             log($"{member.DataDirectory} holds this member already");
             return;
         }
-        await using var server = await SidecarServer.ListenPlaintextAsync(
-            "listen-status-urls",
-            listen,
-            application => application.Run(ServeStatusAsync)
+        await using var server = await SidecarServer.ListenPlaintextAsync("listen-status-urls", listen, application =>
+            application.Run(ServeStatusAsync)
         );
         while (!await TryAsync(stopping))
             await Task.Delay(RetryDelay, stopping);
