@@ -8,7 +8,7 @@ public sealed class DependencyTests
     static readonly Dictionary<string, string[]> Allowed = new(StringComparer.Ordinal)
     {
         ["Store.Protocol"] = [],
-        // How certificates are judged: one piece of code for everybody who shakes hands.
+        // The one TLS client and validator. It needs no ASP.NET Core, so that the kubectl plugin can use it.
         ["Store.Tls"] = [],
         ["Store.Raft"] = [],
         ["Store.State"] = ["Store.Raft", "Store.Protocol"],

@@ -7,6 +7,9 @@ static class Repository
 {
     public static readonly string Root = FindRoot();
 
+    /// <summary>Debug or Release: the tests run from bin/CONFIGURATION/FRAMEWORK.</summary>
+    public static readonly string Configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
+
     /// <summary>Every project by name, with the names of the projects and packages that it references itself.</summary>
     public static readonly IReadOnlyDictionary<string, Project> Projects = Directory
         .EnumerateFiles(Root, "*.csproj", SearchOption.AllDirectories)
@@ -19,7 +22,7 @@ static class Repository
 
     public static string Relative(string path) => Path.GetRelativePath(Root, path);
 
-    static bool IsSource(string path) =>
+    public static bool IsSource(string path) =>
         !Path.GetRelativePath(Root, path)
             .Split(Path.DirectorySeparatorChar)
             .Any(part => part is "bin" or "obj" or "out" or ".git");
@@ -36,6 +39,7 @@ static class Repository
 sealed record Project(
     string Name,
     string Path,
+    string AssemblyName,
     IReadOnlySet<string> References,
     IReadOnlySet<string> Packages,
     bool IsDeterministicCore
@@ -43,15 +47,22 @@ sealed record Project(
 {
     public bool IsTest => Repository.Relative(Path).StartsWith("tests/", StringComparison.Ordinal);
 
+    public string Folder => System.IO.Path.GetDirectoryName(Path)!;
+
+    public IEnumerable<string> SourceFiles =>
+        Directory.EnumerateFiles(Folder, "*.cs", SearchOption.AllDirectories).Where(Repository.IsSource);
+
     public static Project Read(string path)
     {
         var xml = XDocument.Load(path);
         var references = xml.Descendants("ProjectReference")
             .Select(reference => System.IO.Path.GetFileNameWithoutExtension(reference.Attribute("Include")!.Value));
         var packages = xml.Descendants("PackageReference").Select(reference => reference.Attribute("Include")!.Value);
+        var name = System.IO.Path.GetFileNameWithoutExtension(path);
         return new(
-            System.IO.Path.GetFileNameWithoutExtension(path),
+            name,
             path,
+            xml.Descendants("AssemblyName").SingleOrDefault()?.Value ?? name,
             references.ToHashSet(StringComparer.Ordinal),
             packages.ToHashSet(StringComparer.Ordinal),
             xml.Descendants("DeterministicCore").Any(element => element.Value == "true")

@@ -30,17 +30,6 @@ public sealed partial class TreeTests
     }
 
     [Fact]
-    public void Every_file_has_the_one_namespace_of_its_project()
-    {
-        var wrong =
-            from file in Repository.SourceFiles("*.cs")
-            let name = NamespaceDeclaration().Match(File.ReadAllText(file))
-            where name.Success && name.Groups[1].Value != ProjectOf(file)
-            select $"{Repository.Relative(file)}: {name.Groups[1].Value}";
-        Assert.Empty(wrong);
-    }
-
-    [Fact]
     public void Nothing_points_to_a_place_on_somebodys_machine()
     {
         string[] patterns = ["*.cs", "*.md", "*.yaml", "*.json", "*.csproj", "*.props", "Makefile", "Dockerfile.*"];
@@ -77,14 +66,6 @@ public sealed partial class TreeTests
         Assert.Empty(found);
     }
 
-    static string ProjectOf(string file)
-    {
-        var folder = Path.GetDirectoryName(file)!;
-        while (Directory.GetFiles(folder, "*.csproj") is [])
-            folder = Path.GetDirectoryName(folder)!;
-        return Path.GetFileNameWithoutExtension(Directory.GetFiles(folder, "*.csproj")[0]);
-    }
-
     /// <summary>CSharpier wraps code, but neither texts nor comments. Tables of pages may be wider.</summary>
     [Fact]
     public void Code_and_prose_end_by_column_120()
@@ -113,9 +94,6 @@ public sealed partial class TreeTests
                 yield return line;
         }
     }
-
-    [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
-    private static partial Regex NamespaceDeclaration();
 
     [GeneratedRegex(@"(^|[\s""'=(])/(home|Users|work)/\w")]
     private static partial Regex HomePath();
