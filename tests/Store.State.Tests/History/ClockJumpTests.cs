@@ -50,6 +50,7 @@ public sealed class ClockJumpTests
     public void A_new_leader_on_another_machine_measures_its_skew()
     {
         var (observer, last) = (new ClockObserver(), default(TimedRevision?));
+        observer.Observe(null, 500_000);
         for (var second = 1; second <= 2; second++)
         {
             last = TimedRevision.After(last, new(second), new(Start + second * 1_000, second * 1_000, BootId: 1));
@@ -58,6 +59,31 @@ public sealed class ClockJumpTests
         var own = new ClockReading(Start + Year + 9_000, 509_000, BootId: 2) { Estimate = observer.Estimate };
         Assert.Equal(Year, TimedRevision.After(last, new(3), own).OffsetMs);
     }
+
+    [Fact]
+    public void The_time_that_a_member_starts_with_does_not_confirm_a_delayed_one()
+    {
+        var observer = new ClockObserver();
+        observer.Observe(TimeAt(second: 1), 8_000);
+        observer.Observe(TimeAt(second: 4), 11_000);
+        Assert.Null(observer.Estimate);
+    }
+
+    [Fact]
+    public void One_prompt_time_corrects_an_estimate_from_delayed_ones_and_one_delayed_time_changes_nothing()
+    {
+        var observer = new ClockObserver();
+        observer.Observe(null, 0);
+        observer.Observe(TimeAt(second: 1), 8_000);
+        observer.Observe(TimeAt(second: 4), 11_000);
+        Assert.Equal(Start - 7_000, observer.Estimate?.OriginMs);
+        observer.Observe(TimeAt(second: 12), 12_000);
+        Assert.Equal(Start, observer.Estimate?.OriginMs);
+        observer.Observe(TimeAt(second: 13), 20_000);
+        Assert.Equal(Start, observer.Estimate?.OriginMs);
+    }
+
+    static TimedRevision TimeAt(int second) => new(new(second), Start + second * 1_000, IsFirst: false) { Epoch = 1 };
 
     /// <summary>Returns the candidates for a true minute, given as a time or as an age, at minute 10.</summary>
     static Func<double, bool, string> History(Func<int, long> error, bool isMeasured)
