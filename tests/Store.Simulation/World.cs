@@ -243,14 +243,15 @@ public sealed class World
         }
         var until = Schedule.Now + 120_000_000;
         Probe(until);
-        if (
-            !Schedule.RunUntil(until, () =>
-                probes.Exists(Committed.Contains) && AllApplied() && AllAgree() && AllIntact()
-            )
-        )
+        // Entries still commit while watchers catch up, so both conditions must hold at the same step.
+        Schedule.RunUntil(until, () => HasConverged() && AllWatchersCurrent());
+        if (!HasConverged())
             throw new SimulationFailureException($"after healing the members do not come together: {Standing()}");
-        Schedule.RunUntil(until, () => watchers.TrueForAll(watcher => watcher.HasSeen(Committed.Model.Revision)));
     }
+
+    bool HasConverged() => probes.Exists(Committed.Contains) && AllApplied() && AllAgree() && AllIntact();
+
+    bool AllWatchersCurrent() => watchers.TrueForAll(watcher => watcher.HasSeen(Committed.Model.Revision));
 
     /// <summary>Writes until a write stands in the log: the cluster must become able to.</summary>
     void Probe(long until)
