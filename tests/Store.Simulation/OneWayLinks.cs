@@ -11,6 +11,7 @@ sealed class OneWayLinks(World world)
 {
     const long SettleMicroseconds = 8_000_000;
     const long CommitMicrosecondsMax = 1_000_000;
+    const long AdmissionRetryMicroseconds = 1_000;
 
     /// <summary>Members that lose messages, and therefore need not serve.</summary>
     readonly HashSet<NodeId> impaired = [];
@@ -96,6 +97,19 @@ sealed class OneWayLinks(World world)
     (SimMember Member, ulong Request) Write(SimMember member)
     {
         var id = world.History.NewRequestId();
+        ProposeWhenAdmitted(member, id);
+        return (member, id);
+    }
+
+    /// <summary>Waits for room among the pending proposals, as a server's flow control does. The wait counts toward the
+    /// write's deadline.</summary>
+    void ProposeWhenAdmitted(SimMember member, ulong id)
+    {
+        if (MemoryCheck.IsFull(member.Replica, world.Options))
+        {
+            member.Later(AdmissionRetryMicroseconds, () => ProposeWhenAdmitted(member, id));
+            return;
+        }
         member.Propose(
             new()
             {
@@ -103,6 +117,5 @@ sealed class OneWayLinks(World world)
                 Put = new() { Key = ByteString.CopyFromUtf8("probe") },
             }
         );
-        return (member, id);
     }
 }
