@@ -17,6 +17,21 @@ public sealed class SeedTests
     public void Five_members_keep_every_guarantee_under_every_fault() =>
         AllHold(First + 1_000_000, Count * 3 / 10, members: 5);
 
+    [Theory]
+    [InlineData(1354, 3)]
+    [InlineData(1469, 3)]
+    [InlineData(2003, 3)]
+    [InlineData(2070, 3)]
+    [InlineData(4446, 3)]
+    [InlineData(6098, 3)]
+    [InlineData(6311, 3)]
+    [InlineData(6736, 3)]
+    [InlineData(1_000_262, 5)]
+    [InlineData(1_001_842, 5)]
+    [InlineData(1_002_494, 5)]
+    public void A_seed_that_once_failed_keeps_every_guarantee(int seed, int members) =>
+        World.Run(new() { Seed = seed, Members = members });
+
     [Fact]
     public void A_seed_always_tells_the_same_story()
     {
