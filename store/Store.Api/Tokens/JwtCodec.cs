@@ -80,10 +80,16 @@ static class JwtCodec
         try
         {
             // The library's own claims would turn a user name that looks like a date into a DateTime.
-            return JsonSerializer.Deserialize(
-                Base64UrlEncoder.DecodeBytes(verified.EncodedPayload),
-                JwtJson.Default.JwtPayload
-            );
+            var claims = JsonElement.Parse(Base64UrlEncoder.DecodeBytes(verified.EncodedPayload));
+            return IsNull("exp") || IsNull("nbf") || IsNull("incarnation")
+                ? null
+                : claims.Deserialize(JwtJson.Default.JwtPayload);
+
+            // A null restriction is malformed, and must not count as an absent one.
+            bool IsNull(string name) =>
+                claims.ValueKind == JsonValueKind.Object
+                && claims.TryGetProperty(name, out var claim)
+                && claim.ValueKind == JsonValueKind.Null;
         }
         catch (JsonException)
         {

@@ -159,6 +159,9 @@ public sealed class RestoreWriter(
         where TResponse : class, IMessage
     {
         await access.RequireAsync(context.Call, required);
+        // A restore in several transactions stops when its call is canceled or its permission is revoked.
+        context.Call.Aborted.ThrowIfCancellationRequested();
+        context.Call.Stream?.ThrowIfRevoked();
         var result = await node.ProposeAsync(command, context.Call, identity, headerOf);
         return result.Failed ? throw new RpcException(result.Status) : (TResponse)result.Message!;
     }

@@ -32,5 +32,11 @@ sealed class AuditStage(AuditLog? log) : RpcStage
             audit.WriteStarted(subject, result.Status);
     }
 
-    public override void OnEnd(RpcCall call) => call.Audit?.WriteCompleted(call.Status);
+    public override void OnEnd(RpcCall call)
+    {
+        // A client that resets its call during the checks must not hide what it requested.
+        if (call is { Audit: { Subject: null } audit, Request: { } request, Method.Audit: AuditPolicy.Call })
+            audit.Subject = call.Method.AuditSubjectOf(request);
+        call.Audit?.WriteCompleted(call.Status);
+    }
 }

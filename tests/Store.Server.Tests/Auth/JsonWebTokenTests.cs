@@ -61,6 +61,7 @@ public class JsonWebTokenTests
     [InlineData("""{"username":"alice","revision":7,"exp":1767323046.5,"nbf":1767323045,"iss":"somebody"}""", true)]
     [InlineData("""{"username":"alice","revision":7,"nbf":1767323046}""", false)]
     [InlineData("""{"username":"alice","revision":7,"exp":"soon"}""", false)]
+    [InlineData("""{"username":"alice","revision":7,"exp":null}""", false)]
     [InlineData("""{"username":"alice","revision":7,"exp":1e300}""", false)]
     [InlineData("""{"username":"alice","revision":"7"}""", false)]
     [InlineData("""{"username":"alice","revision":-7}""", false)]
