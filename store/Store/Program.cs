@@ -6,7 +6,6 @@ using Store.Commands.Etcdctl;
 using Store.Config;
 using Store.Protocol;
 using Store.Startup;
-using Store.Storage;
 using Store.Telemetry.Logging;
 
 return await UnhandledErrors.RunAsync(() => RunAsync(args));

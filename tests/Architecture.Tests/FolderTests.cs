@@ -64,6 +64,8 @@ public sealed partial class FolderTests
         Assert.NotEmpty(types);
         return from type in types
             from target in type.Dependencies.Select(dependency => dependency.Target)
+            // A generic parameter has no namespace.
+            where target.Namespace is not null
             select new Reference(type.Namespace.FullName, target.Namespace.FullName, $"{type.Name} uses {target.Name}");
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Store.Raft;
 using Store.State;
+using Store.State.Tests;
 
 namespace Store.Simulation;
 

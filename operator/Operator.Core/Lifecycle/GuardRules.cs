@@ -113,7 +113,7 @@ static class GuardRules
     /// <inheritdoc cref="OrphanedMembers"/>
     public static Decision? Orphans(Diagnosis diagnosis) => Adopt(diagnosis.View, Children(diagnosis.View));
 
-    static Decision? Adopt(ClusterView view, IEnumerable<IKubernetesObject<V1ObjectMeta>> children) =>
+    static Decision.Act? Adopt(ClusterView view, IEnumerable<IKubernetesObject<V1ObjectMeta>> children) =>
         view.First(
             children
                 .Where(child => RetainedData.IsOrphan(view, child) || (view.Owns(child) && !view.Controls(child)))

@@ -144,7 +144,7 @@ static class RestartRules
         );
     }
 
-    static Decision? RolledBack(Diagnosis diagnosis) =>
+    static Decision.Decline? RolledBack(Diagnosis diagnosis) =>
         EffectiveSpec.IsRolledBack(diagnosis.View)
             ? new Decision.Decline(
                 Reason.RolledBack,

@@ -67,9 +67,15 @@ public sealed class HistoryContextFactory(
 /// The pinned view and the memory reservation of one streaming call. Responses are read from the view while they are
 /// sent, so their total size does not affect memory use.
 /// </summary>
-public sealed class HistoryContext(RpcCall call, PinnedView view, FairLimiter memory, FairLimiter.Permit reservation)
-    : IDisposable
+public sealed class HistoryContext(
+    RpcCall call,
+    PinnedView view,
+    FairLimiter memory,
+    FairLimiter.Permit initialReservation
+) : IDisposable
 {
+    FairLimiter.Permit reservation = initialReservation;
+
     public RpcCall Call => call;
 
     public Revision Revision => view.View.Revision;

@@ -34,7 +34,10 @@ public static class NodeStatusExtensions
         /// <summary>This member's state is not healthy, or a CORRUPT alarm stops the whole cluster.</summary>
         public bool IsCorrupt => node.Condition != StateCondition.Healthy || node.View.Cluster.IsCorrupt;
     }
+}
 
+public static class RaftStatusExtensions
+{
     extension(RaftStatus status)
     {
         /// <summary>For logs, health checks and the status response; null unless the member is recovering.</summary>

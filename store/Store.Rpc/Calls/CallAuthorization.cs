@@ -33,7 +33,11 @@ public static class CallAuthorization
             return Authorization.Check(auth, call.Credentials, new(AccessKind.Keys) { Keys = [.. reads] }, _ => null);
         }
     }
+}
 
+/// <summary>The permission checks of handlers that run several steps.</summary>
+public static class StepAuthorization
+{
     extension(AccessControl access)
     {
         /// <exception cref="RpcException">The caller lacks the permission.</exception>

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Threading.RateLimiting;
 
 namespace Store.Rpc.Http;
@@ -6,6 +7,11 @@ namespace Store.Rpc.Http;
 /// Renders an expensive page once for all requests that are waiting for it. Hundreds of concurrent renderings would
 /// starve the Raft loop and cost the leader its leadership.
 /// </summary>
+[SuppressMessage(
+    "Design",
+    "CA1001",
+    Justification = "The limiter holds no resource, and lives as long as the process."
+)]
 sealed class CoalescedPage(Func<ReadOnlyMemory<byte>> make)
 {
     readonly ConcurrencyLimiter turns = new(new() { PermitLimit = 1, QueueLimit = int.MaxValue });

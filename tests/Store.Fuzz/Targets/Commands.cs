@@ -4,6 +4,7 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
+using Store.State.Tests;
 
 namespace Store.Fuzz;
 

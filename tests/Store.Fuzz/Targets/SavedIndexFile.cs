@@ -1,4 +1,4 @@
-using Store.State;
+using Store.State.Tests;
 using Store.Storage;
 
 namespace Store.Fuzz;

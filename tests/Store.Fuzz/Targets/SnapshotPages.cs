@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Store.State;
+using Store.State.Tests;
 using Store.Storage;
 
 namespace Store.Fuzz;

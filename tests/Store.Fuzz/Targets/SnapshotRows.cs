@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Store.State;
+using Store.State.Tests;
 
 namespace Store.Fuzz;
 

@@ -3,6 +3,7 @@ using Store.Api.Maintenance;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
+using Store.State.Tests;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Store.Raft;
 
-namespace Store.State;
+namespace Store.State.Tests;
 
 /// <summary>
 /// The engine of the simulator and of tests: everything in managed memory, in immutable sets, so that a snapshot is a
