@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
+using Store.Telemetry.Metrics;
 using Store.Telemetry.Throttling;
 
 namespace Store.Net.Connections;
@@ -265,14 +265,5 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
     }
 
     /// <summary>The runtime has raised the soft limit to the hard one.</summary>
-    static int Descriptors()
-    {
-        const string Line = "Max open files";
-        const int Otherwise = 1024;
-        if (!File.Exists("/proc/self/limits"))
-            return Otherwise;
-        var limits = File.ReadLines("/proc/self/limits").First(line => line.StartsWith(Line, StringComparison.Ordinal));
-        var soft = limits[Line.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0];
-        return int.TryParse(soft, CultureInfo.InvariantCulture, out var most) ? most : int.MaxValue;
-    }
+    static int Descriptors() => (int)Math.Min(ProcessMetrics.FileLimit, int.MaxValue);
 }
