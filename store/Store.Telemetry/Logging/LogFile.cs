@@ -9,33 +9,20 @@ namespace Store.Telemetry.Logging;
 /// A log file that is rotated by size, with etcd's names: "etcd.log" becomes "etcd-2026-01-31T12-00-00.000.log",
 /// optionally compressed. Old files are deleted by age and count.
 /// </summary>
-public sealed class LogFile : LogOutput
+/// <param name="path">An absolute path in a directory that exists.</param>
+public sealed class LogFile(string path, LogRotation? rotation, TimeProvider time, UnixFileMode mode) : LogOutput
 {
     const string TimeForm = "yyyy-MM-dd'T'HH-mm-ss.fff";
     const string Compressed = ".gz";
     const UnixFileMode Execute = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
-    readonly string path;
-    readonly LogRotation? rotation;
-    readonly TimeProvider time;
-    readonly UnixFileMode mode;
-    readonly (DateTimeOffset Time, long Timestamp) start;
+    readonly (DateTimeOffset Time, long Timestamp) start = (time.GetUtcNow(), time.GetTimestamp());
 
     /// <summary>For the files that this process has rotated, by the time in their names: when, by the monotonic clock.
     /// After a jump of the wall clock, names show neither their order nor their age.</summary>
     readonly ConcurrentDictionary<DateTime, long> rotated = [];
-    FileStream file;
+    FileStream file = OpenFile(path, mode);
     Task pruning = Task.CompletedTask;
-
-    LogFile(string path, LogRotation? rotation, TimeProvider time, UnixFileMode mode)
-    {
-        this.path = path;
-        this.rotation = rotation;
-        this.time = time;
-        this.mode = mode;
-        start = (time.GetUtcNow(), time.GetTimestamp());
-        file = OpenFile();
-    }
 
     /// <summary>For whom the umask lets in, as etcd's: log shippers have users of their own.</summary>
     public static LogFile Open(string path, LogRotation? rotation, TimeProvider time) =>
@@ -84,7 +71,7 @@ public sealed class LogFile : LogOutput
         pruning.Wait();
     }
 
-    FileStream OpenFile()
+    static FileStream OpenFile(string path, UnixFileMode mode)
     {
         var isNew = !File.Exists(path);
         var opened = new FileStream(
@@ -126,15 +113,10 @@ public sealed class LogFile : LogOutput
         if (File.Exists(path))
             File.Move(path, rotatedPath, overwrite: true);
         var full = file;
-        file = OpenFile();
+        file = OpenFile(path, mode);
         full.Dispose();
         // Compressing takes time, and whoever logs must not wait for it.
-        pruning = pruning.ContinueWith(
-            _ => Prune(rule),
-            CancellationToken.None,
-            TaskContinuationOptions.None,
-            TaskScheduler.Default
-        );
+        pruning = pruning.ContinueWith(_ => Prune(rule), TaskScheduler.Default);
     }
 
     string WithoutExtension => path[..^Path.GetExtension(path).Length];
@@ -203,8 +185,10 @@ public sealed class LogFile : LogOutput
         {
             if (NameOf(plain) != Path.GetFileName(name))
                 return;
-            Pack(plain, name);
+            using var packed = new GZipStream(File.Create(name + Compressed), CompressionLevel.Optimal);
+            plain.CopyTo(packed);
         }
+        File.SetUnixFileMode(name + Compressed, File.GetUnixFileMode(name));
         File.Delete(name);
     }
 
@@ -215,12 +199,5 @@ public sealed class LogFile : LogOutput
         var descriptor = $"/proc/self/fd/{opened.SafeFileHandle.DangerousGetHandle()}";
         var target = File.ResolveLinkTarget(Path.Exists(descriptor) ? descriptor : opened.Name, false);
         return Path.GetFileName(target?.FullName ?? opened.Name);
-    }
-
-    static void Pack(FileStream plain, string name)
-    {
-        using (var packed = new GZipStream(File.Create(name + Compressed), CompressionLevel.Optimal))
-            plain.CopyTo(packed);
-        File.SetUnixFileMode(name + Compressed, File.GetUnixFileMode(name));
     }
 }

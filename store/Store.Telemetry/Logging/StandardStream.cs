@@ -6,16 +6,12 @@ namespace Store.Telemetry.Logging;
 /// Standard output or standard error, written with write(2). The streams of <see cref="Console"/> share one lock, so a
 /// full pipe on one of them would also block the other.
 /// </summary>
-public sealed partial class StandardStream : LogOutput
+public sealed partial class StandardStream(int descriptor) : LogOutput
 {
     const int Interrupted = 4;
     const int WouldBlock = 11;
 
     static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(10);
-
-    readonly int descriptor;
-
-    StandardStream(int descriptor) => this.descriptor = descriptor;
 
     public static StandardStream Output { get; } = new(1);
 

@@ -24,7 +24,7 @@ public static partial class ProcessMetrics
             Environment.WorkingSet
         );
         MetricRegistry.Gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", () =>
-            Field("/proc/self/statm", 0) * Environment.SystemPageSize
+            double.Parse(File.ReadAllText(Folder + "/statm").Split(' ')[0]) * Environment.SystemPageSize
         );
         MetricRegistry.Gauge(
             "process_virtual_memory_max_bytes",
@@ -40,10 +40,8 @@ public static partial class ProcessMetrics
         );
         MetricRegistry.Gauge("os_fd_used", "The number of used file descriptors.", OpenFiles);
         MetricRegistry.Gauge("os_fd_limit", "The file descriptor limit.", () => fdLimit);
-        MetricRegistry.Counter(
-            "process_cpu_seconds_total",
-            "Total user and system CPU time spent in seconds.",
-            CpuSeconds
+        MetricRegistry.Counter("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.", () =>
+            Environment.CpuUsage.TotalTime.TotalSeconds
         );
         MetricRegistry.Counter(
             "process_network_receive_bytes_total",
@@ -74,16 +72,6 @@ public static partial class ProcessMetrics
     public static double FileLimit => Limit(OpenFilesLimit);
 
     static double OpenFiles() => Directory.EnumerateFileSystemEntries(Folder + "/fd").Count();
-
-    /// <summary>Fields 14 and 15 of stat, counted behind the command's name, which may hold spaces.</summary>
-    static double CpuSeconds()
-    {
-        var stat = File.ReadAllText(Folder + "/stat");
-        var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-        return (double.Parse(fields[11]) + double.Parse(fields[12])) / TicksPerSecond;
-    }
-
-    static double Field(string file, int index) => double.Parse(File.ReadAllText(file).Split(' ')[index]);
 
     /// <summary>The soft limit; for none the largest number that there is, as in Go.</summary>
     static double Limit(int resource)
