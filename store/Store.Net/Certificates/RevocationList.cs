@@ -50,9 +50,11 @@ public sealed class RevocationList
             list.ReadInteger(); // The version.
         list.ReadSequence(); // The signature's algorithm.
         var issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
-        SkipTime(list);
+        if (!IsTime(list.PeekTag()))
+            throw new FormatException("not a revocation list: no time of issue");
+        list.ReadEncodedValue();
         if (list.HasData && IsTime(list.PeekTag()))
-            SkipTime(list);
+            list.ReadEncodedValue(); // The time of the next update.
         if (!list.HasData || !list.PeekTag().HasSameClassAndValue(Asn1Tag.Sequence))
             return [];
         var entries = list.ReadSequence();
@@ -64,11 +66,4 @@ public sealed class RevocationList
 
     static bool IsTime(Asn1Tag tag) =>
         tag.HasSameClassAndValue(Asn1Tag.UtcTime) || tag.HasSameClassAndValue(Asn1Tag.GeneralizedTime);
-
-    static void SkipTime(AsnReader list)
-    {
-        if (!IsTime(list.PeekTag()))
-            throw new FormatException("not a revocation list: no time of issue");
-        list.ReadEncodedValue();
-    }
 }

@@ -72,18 +72,14 @@ public static class SelfSignedCertificate
         using var certificate = request.CreateSelfSigned(now.AddMinutes(-5), now.AddYears(years));
         // The key first: a certificate without its key is made anew at the next start, never served.
         File.Delete(key);
-        using (
-            var file = new FileStream(
-                key,
-                new FileStreamOptions
-                {
-                    Mode = FileMode.CreateNew,
-                    Access = FileAccess.Write,
-                    UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-                }
-            )
-        )
-            file.Write(System.Text.Encoding.ASCII.GetBytes(pair.ExportPkcs8PrivateKeyPem()));
+        var secret = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+        };
+        using (var file = new StreamWriter(key, secret))
+            file.Write(pair.ExportPkcs8PrivateKeyPem());
         File.WriteAllText(cert, certificate.ExportCertificatePem());
     }
 

@@ -16,24 +16,8 @@ public static partial class TlsLog
     [LoggerMessage(Level = LogLevel.Information, Message = "reloaded certificate files")]
     public static partial void CertificatesReloaded(ILogger logger, string certFile, string subject, string notAfter);
 
-    /// <param name="side">"client" or "peer".</param>
-    public static void ConnectionRejected(
-        ILogger logger,
-        string side,
-        string remoteAddr,
-        string serverName,
-        string error,
-        int suppressed
-    )
-    {
-        if (side == "client")
-            ClientRejected(logger, remoteAddr, serverName, error, suppressed);
-        else
-            PeerRejected(logger, remoteAddr, serverName, error, suppressed);
-    }
-
     [LoggerMessage(Level = LogLevel.Warning, Message = "rejected connection on client endpoint")]
-    static partial void ClientRejected(
+    public static partial void ClientRejected(
         ILogger logger,
         string remoteAddr,
         string serverName,
@@ -42,7 +26,7 @@ public static partial class TlsLog
     );
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "rejected connection on peer endpoint")]
-    static partial void PeerRejected(
+    public static partial void PeerRejected(
         ILogger logger,
         string remoteAddr,
         string serverName,

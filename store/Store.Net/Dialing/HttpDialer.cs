@@ -155,7 +155,7 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
     void LogRejected(Uri url, string reason)
     {
         if (IsNewError(url, reason))
-            TlsLog.ConnectionRejected(logger, "peer", url.Authority, "", reason, suppressed: 0);
+            TlsLog.PeerRejected(logger, url.Authority, "", reason, suppressed: 0);
     }
 
     string LogRejectedByPeer(Uri url, string reason)

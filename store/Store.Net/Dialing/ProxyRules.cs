@@ -6,16 +6,9 @@ namespace Store.Net.Dialing;
 /// HTTP_PROXY, HTTPS_PROXY and NO_PROXY for connections to peers, with the rules of Go and therefore of etcd. .NET's
 /// own rules would send loopback addresses, networks and subdomains in NO_PROXY to the proxy.
 /// </summary>
-public sealed class ProxyRules
+public sealed class ProxyRules(Uri? http, Uri? https, string[] exceptions)
 {
     public static readonly ProxyRules None = Read(_ => null);
-
-    readonly Uri? http;
-    readonly Uri? https;
-    readonly string[] exceptions;
-
-    ProxyRules(Uri? http, Uri? https, string[] exceptions) =>
-        (this.http, this.https, this.exceptions) = (http, https, exceptions);
 
     /// <summary>As in Go, a value that is not a proxy URL is ignored.</summary>
     /// <param name="variable">Returns the value of an environment variable, or null.</param>
@@ -48,12 +41,8 @@ public sealed class ProxyRules
     static Uri? Parse(string value)
     {
         var text = value.Contains("://", StringComparison.Ordinal) ? value : "http://" + value;
-        return
-            Uri.TryCreate(
-                text.Replace("socks5h://", "socks5://", StringComparison.Ordinal),
-                UriKind.Absolute,
-                out var url
-            ) && url.Scheme is "http" or "https" or "socks5"
+        text = text.Replace("socks5h://", "socks5://", StringComparison.Ordinal);
+        return Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" or "socks5"
             ? url
             : null;
     }

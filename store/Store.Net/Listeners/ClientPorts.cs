@@ -15,20 +15,17 @@ namespace Store.Net.Listeners;
 
 /// <summary>The sockets of one member's client side, taken before anything else starts: a port in use must not cost a
 /// boot.</summary>
-public sealed class ClientPorts : IAsyncDisposable
+/// <param name="operations">The limit of the metrics ports and the debug socket.</param>
+public sealed class ClientPorts(
+    SocketTransportFactory sockets,
+    ConnectionLimit operations,
+    TimeProvider time,
+    ILogger logger
+) : IAsyncDisposable
 {
     readonly List<SharedPort> clients = [];
     readonly List<SharedPort> http = [];
     readonly List<SharedPort> metrics = [];
-    readonly SocketTransportFactory sockets;
-    readonly TimeProvider time;
-    readonly ILogger logger;
-
-    /// <summary>Of the metrics ports and the debug socket.</summary>
-    readonly ConnectionLimit operations;
-
-    ClientPorts(SocketTransportFactory sockets, ConnectionLimit operations, TimeProvider time, ILogger logger) =>
-        (this.sockets, this.operations, this.time, this.logger) = (sockets, operations, time, logger);
 
     public IReadOnlyList<SharedPort> Clients => clients;
 
@@ -50,18 +47,14 @@ public sealed class ClientPorts : IAsyncDisposable
     {
         var sockets = CreateTransport(options, logging);
         var logger = logging.CreateLogger("Store.Listener");
-        var ports = new ClientPorts(
-            sockets,
-            ConnectionLimit.ForOperations(options.ConnectionBytes, time, logger),
-            time,
-            logger
-        );
+        var operations = ConnectionLimit.ForOperations(options.ConnectionBytes, time, logger);
+        var ports = new ClientPorts(sockets, operations, time, logger);
         var clientLimit = ConnectionLimit.ForClients(options.ConnectionBytes, time, logger);
         try
         {
             await BindAllAsync("listen-client-urls", options.ClientUrls, ports.clients, clientLimit);
             await BindAllAsync("listen-client-http-urls", options.HttpUrls, ports.http, clientLimit);
-            await BindAllAsync("listen-metrics-urls", options.MetricsUrls, ports.metrics, ports.operations);
+            await BindAllAsync("listen-metrics-urls", options.MetricsUrls, ports.metrics, operations);
             return ports;
         }
         catch
@@ -80,16 +73,9 @@ public sealed class ClientPorts : IAsyncDisposable
                 {
                     if (endPoint is UnixDomainSocketEndPoint)
                         UnixSockets.RemoveAbandoned(endPoint);
+                    var listener = await sockets.BindAsync(endPoint, cancellationToken);
                     bound.Add(
-                        await SharedPort.BindAsync(
-                            sockets,
-                            endPoint,
-                            [.. ofOne.SelectMany(url => ProtocolsOf(url)).Distinct()],
-                            limit,
-                            time,
-                            logger,
-                            cancellationToken
-                        )
+                        new(listener, [.. ofOne.SelectMany(url => ProtocolsOf(url)).Distinct()], limit, time, logger)
                     );
                     if (endPoint is UnixDomainSocketEndPoint)
                         File.SetUnixFileMode(endPoint.ToString()!, options.UnixSocketMode);
@@ -120,7 +106,7 @@ public sealed class ClientPorts : IAsyncDisposable
             return;
         }
         File.Delete(endPoint.ToString()!);
-        Debug = await SharedPort.BindAsync(sockets, endPoint, Plaintext, operations, time, logger, cancellationToken);
+        Debug = new(await sockets.BindAsync(endPoint, cancellationToken), Plaintext, operations, time, logger);
     }
 
     /// <summary>

@@ -14,16 +14,19 @@ namespace Store.Net.Listeners;
 /// plaintext connection of a mixed endpoint as HTTP/1.1. So each protocol has its own Kestrel endpoint, and <see
 /// cref="AcceptLoopAsync"/> routes connections by their first bytes.
 /// </summary>
-public sealed class SharedPort : IAsyncDisposable
+/// <param name="listener">Already bound. Connections wait in its backlog until <see cref="Release"/>.</param>
+public sealed class SharedPort(
+    IConnectionListener listener,
+    ImmutableArray<ClientProtocol> protocols,
+    ConnectionLimit limit,
+    TimeProvider time,
+    ILogger logger
+) : IAsyncDisposable
 {
     /// <summary>A connection that has not shown its protocol by then is closed: it may be a port scan or a client that
     /// died.</summary>
     public static readonly TimeSpan RecognitionTimeMax = TimeSpan.FromSeconds(10);
 
-    readonly IConnectionListener listener;
-    readonly ConnectionLimit limit;
-    readonly TimeProvider time;
-    readonly ILogger logger;
     readonly CancellationTokenSource stopping = new();
     readonly Channel<ConnectionContext>[] accepted =
     [
@@ -34,36 +37,10 @@ public sealed class SharedPort : IAsyncDisposable
     int open;
     bool released;
 
-    SharedPort(
-        IConnectionListener listener,
-        ImmutableArray<ClientProtocol> protocols,
-        ConnectionLimit limit,
-        TimeProvider time,
-        ILogger logger
-    )
-    {
-        Protocols = protocols;
-        this.listener = listener;
-        this.limit = limit;
-        this.time = time;
-        this.logger = logger;
-    }
-
     public EndPoint EndPoint => listener.EndPoint;
 
     /// <summary>Each has its endpoint.</summary>
-    public ImmutableArray<ClientProtocol> Protocols { get; }
-
-    /// <summary>Takes the port; connections wait in its backlog until <see cref="Release"/>.</summary>
-    public static async Task<SharedPort> BindAsync(
-        IConnectionListenerFactory sockets,
-        EndPoint endPoint,
-        ImmutableArray<ClientProtocol> protocols,
-        ConnectionLimit limit,
-        TimeProvider time,
-        ILogger logger,
-        CancellationToken cancellationToken
-    ) => new(await sockets.BindAsync(endPoint, cancellationToken), protocols, limit, time, logger);
+    public ImmutableArray<ClientProtocol> Protocols => protocols;
 
     public SharedPortEndPoint For(ClientProtocol protocol) => new(this, protocol);
 
@@ -128,13 +105,7 @@ public sealed class SharedPort : IAsyncDisposable
             if (protocol is { } known && accepted[(int)known].Writer.TryWrite(connection))
                 return;
         }
-        catch (Exception exception)
-            when (exception
-                    is IOException
-                        or OperationCanceledException
-                        or ConnectionAbortedException
-                        or ConnectionResetException
-            ) { }
+        catch (Exception exception) when (exception is IOException or OperationCanceledException) { }
 
         await connection.DisposeAsync();
     }

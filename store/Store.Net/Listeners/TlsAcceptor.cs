@@ -73,9 +73,8 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
                     material,
                     certificates.Options
                 );
-        var handshake = connection.Features.Get<Handshake>()!;
         if (error is not null)
-            handshake.Error = error;
+            connection.Features.Get<Handshake>()!.Error = error;
         else
             connection.Features.Set(ClientCertificateName.Of(certificate!));
         return error is null;
@@ -138,15 +137,10 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
         var address = connection.RemoteEndPoint?.ToString() ?? "";
         if (handshake.Error is { } error)
         {
+            Action<ILogger, string, string, string, int> log =
+                side == "client" ? TlsLog.ClientRejected : TlsLog.PeerRejected;
             if (rejections.TryAcquire(out var rejected))
-                TlsLog.ConnectionRejected(
-                    logger,
-                    side,
-                    address,
-                    Truncate(handshake.ServerName, 128),
-                    Truncate(error, 1024),
-                    rejected
-                );
+                log(logger, address, Truncate(handshake.ServerName, 128), Truncate(error, 1024), rejected);
             return;
         }
 

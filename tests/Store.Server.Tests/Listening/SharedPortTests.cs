@@ -42,14 +42,12 @@ public sealed class SharedPortTests : IAsyncLifetime
             Options.Create(new SocketTransportOptions()),
             NullLoggerFactory.Instance
         );
-        var port = await SharedPort.BindAsync(
-            sockets,
-            new IPEndPoint(IPAddress.Loopback, 0),
+        var port = new SharedPort(
+            await sockets.BindAsync(new IPEndPoint(IPAddress.Loopback, 0), Token),
             [ClientProtocol.Http1, ClientProtocol.Http2],
             ConnectionLimit.ForClients(MemoryBudget.Default.Connections, time, NullLogger.Instance),
             time,
-            NullLogger.Instance,
-            Token
+            NullLogger.Instance
         );
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.Services.AddSingleton<IConnectionListenerFactory, SharedPortListenerFactory>();
