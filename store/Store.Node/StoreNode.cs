@@ -32,7 +32,6 @@ public sealed class StoreNode : IAsyncDisposable
     readonly ILogger logger;
     readonly DataDirectory data;
     readonly WriteAheadLog log;
-    readonly HttpDialer tls;
     readonly LogWriter writer;
     readonly EngineFlusher flusher;
     readonly PeerNetwork network;
@@ -55,7 +54,7 @@ public sealed class StoreNode : IAsyncDisposable
     /// <param name="storage">Not kept: its state must leave the memory when a snapshot replaces it.</param>
     StoreNode(NodeOptions options, BootedStorage storage, HttpDialer tls, TimeProvider time, ILogger logger)
     {
-        (this.options, this.tls, this.time, this.logger) = (options, tls, time, logger);
+        (this.options, this.time, this.logger) = (options, time, logger);
         (data, log) = (storage.Data, storage.Log);
         Identity = new(storage.ClusterId, storage.Self, options.Name);
         clusterLog = new(storage.ClusterId, storage.Self, logger);
@@ -93,6 +92,8 @@ public sealed class StoreNode : IAsyncDisposable
 
     public ReplicaLoop Loop { get; }
 
+    RocksEngine Engine => Volatile.Read(ref engine);
+
     /// <summary>In use is what counts for the quota: people compare the two. On disk it is compressed, so the files may
     /// be smaller.</summary>
     public StoreSize Size
@@ -102,7 +103,7 @@ public sealed class StoreNode : IAsyncDisposable
             // Never zero, as in etcd, whose empty database has pages in use: tools divide by this.
             const long PageBytes = 4096;
             var live = Math.Max(Loop.View.LiveBytes, PageBytes);
-            return new(Math.Max(Volatile.Read(ref engine).AllocatedBytes, live), live);
+            return new(Math.Max(Engine.AllocatedBytes, live), live);
         }
     }
 
@@ -122,7 +123,7 @@ public sealed class StoreNode : IAsyncDisposable
             before.InUseBytes,
             ByteSize.Of(before.InUseBytes)
         );
-        Volatile.Read(ref engine).Compact();
+        Engine.Compact();
         var after = Size;
         NodeLog.Defragmented(
             logger,
@@ -189,10 +190,6 @@ public sealed class StoreNode : IAsyncDisposable
     /// <summary>Serves a request for <see cref="PeerHandshake.Path"/> until the connection ends.</summary>
     public Task ServePeerAsync(HttpContext http) => server.ServeAsync(http);
 
-    /// <inheritdoc cref="ReplicaLoop.CompareContentAtLeaderAsync"/>
-    public Task<bool> CompareContentAsync(CancellationToken cancellationToken) =>
-        Loop.CompareContentAtLeaderAsync(cancellationToken);
-
     void Wire(bool isNew)
     {
         network.Reached = id => Loop.Post(replica => replica.ReportConnected(id));
@@ -204,9 +201,14 @@ public sealed class StoreNode : IAsyncDisposable
                 ? snapshotInbox.ReceiveAsync(from, input, output, closed)
                 : requests.ServeAsync(input, output, closed);
         if (isNew)
-            Guard();
+        {
+            var guard = new BootstrapGuard(options, network, Loop, Fail, stopping.Token);
+            network.Received = guard.Receive;
+            Loop.LeadershipChanged += _ => guard.End();
+        }
         network.RemovalReported = () => End(Removal);
-        Loop.Applied = Follow;
+        // The first subscriber, so it runs before those that serve clients.
+        Loop.Published += Follow;
         Loop.FlushEngine = flusher.Request;
         Loop.DeletableUpTo = flusher.DeletableUpTo;
         // The engine is asked for its size: not on the loop's thread.
@@ -220,13 +222,6 @@ public sealed class StoreNode : IAsyncDisposable
         };
         Loop.Removed = () => End(Removal);
         Loop.Failed = Fail;
-    }
-
-    void Guard()
-    {
-        var guard = new BootstrapGuard(options, network, tls, Loop, Fail, stopping.Token);
-        network.Received = guard.Receive;
-        Loop.LeadershipChanged += _ => guard.End();
     }
 
     async Task RunAsync(BootedStorage storage, Func<StoreNode, Task<IAsyncDisposable>> listen)
@@ -256,29 +251,10 @@ public sealed class StoreNode : IAsyncDisposable
     }
 
     Scrubber NewScrubber() =>
-        new(
-            options.Integrity,
-            data,
-            () => Volatile.Read(ref engine),
-            flusher,
-            writer,
-            Loop,
-            time,
-            logger,
-            stopping.Token
-        );
+        new(options.Integrity, data, () => Engine, flusher, writer, Loop, time, logger, stopping.Token);
 
     DiskMonitor NewDiskMonitor() =>
-        new(
-            data.Reserves,
-            Loop,
-            network.IsConnected,
-            () => Volatile.Read(ref engine).IsBusy,
-            () => Size,
-            Defragment,
-            time,
-            logger
-        );
+        new(data.Reserves, Loop, network.IsConnected, () => Engine.IsBusy, () => Size, Defragment, time, logger);
 
     /// <summary>Stops the member if background work fails. Its cancellation at shutdown is not a failure.</summary>
     async Task FailWithAsync(Task work)
@@ -336,7 +312,7 @@ public sealed class StoreNode : IAsyncDisposable
         && string.Equals(self.Version, ServerVersion.Etcd, StringComparison.Ordinal)
         && self.ClientUrls.SequenceEqual(options.AdvertiseClientUrls, StringComparer.Ordinal);
 
-    OutgoingSnapshot CreateSnapshot() => data.Snapshots.Create(Volatile.Read(ref engine), StateMachine.PointOf);
+    OutgoingSnapshot CreateSnapshot() => data.Snapshots.Create(Engine, StateMachine.PointOf);
 
     /// <summary>The core has restarted its log behind the snapshot: the state follows. Until it has, nothing is
     /// applied.</summary>
@@ -422,7 +398,7 @@ public sealed class StoreNode : IAsyncDisposable
         snapshotInbox.Dispose();
         log.Dispose();
         await retired;
-        Volatile.Read(ref engine).Dispose();
+        Engine.Dispose();
         data.Dispose();
         stopping.Dispose();
     }

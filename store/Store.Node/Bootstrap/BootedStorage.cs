@@ -60,15 +60,7 @@ public sealed record BootedStorage(
             )
             {
                 options = options with { InitialCluster = await discovery.FindAsync(cancellationToken) };
-                BootstrapLog.Discovered(
-                    logger,
-                    string.Join(
-                        ',',
-                        options.InitialCluster.SelectMany(member =>
-                            member.PeerUrls.Select(url => $"{member.Name}={url}")
-                        )
-                    )
-                );
+                BootstrapLog.Discovered(logger, string.Join(',', options.InitialCluster));
             }
 
             var (clusterId, self, members) =
@@ -135,17 +127,8 @@ public sealed record BootedStorage(
             ?? throw new BootException(
                 $"{options.DataDirectory}: no member has begun here; give the --data-dir of one"
             );
-        var forced = Open(
-            options with
-            {
-                ForceNewCluster = true,
-            },
-            data,
-            owner,
-            [],
-            isStateLost: false,
-            NullLogger.Instance
-        );
+        options = options with { ForceNewCluster = true };
+        var forced = Open(options, data, owner, [], isStateLost: false, NullLogger.Instance);
         forced.Engine.Dispose();
         forced.Log.Dispose();
     }
@@ -188,23 +171,12 @@ public sealed record BootedStorage(
             if (state.View.Cluster.Removed.Contains(self))
                 throw new BootException(
                     $"the member {self} has been permanently removed from the cluster; remove its data"
-                        + " directory, and add the member anew to bring it back"
-                )
-                {
-                    ExitCode = ExitCode.Success,
-                };
+                        + " directory, and add the member anew to bring it back",
+                    ExitCode.Success
+                );
             var content = storage.Content;
             if (isStateLost && state.Applied < content.Start.Index)
-                return new(
-                    clusterId,
-                    self,
-                    data,
-                    storage.Log,
-                    storage.Engine,
-                    state,
-                    WithoutState(content, members),
-                    members
-                );
+                return Booted(WithoutState(content, members));
             if (data.Identity is null)
                 data.Begin(identity);
             else if (!IsEmpty(content))
@@ -226,7 +198,10 @@ public sealed record BootedStorage(
                 start = ForcedNewCluster.Append(start, forced);
                 BootstrapLog.ClusterForced(logger, self.ToString(), forced.Entries.Count);
             }
-            return new(clusterId, self, data, storage.Log, storage.Engine, state, start, members);
+            return Booted(start);
+
+            BootedStorage Booted(RaftStart raft) =>
+                new(clusterId, self, data, storage.Log, storage.Engine, state, raft, members);
         }
         catch
         {

@@ -1,4 +1,3 @@
-using Store.Net.Dialing;
 using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Node.Replication;
@@ -19,7 +18,6 @@ namespace Store.Node.Bootstrap;
 sealed class BootstrapGuard(
     NodeOptions options,
     PeerNetwork network,
-    HttpDialer tls,
     ReplicaLoop loop,
     Action<Exception> failed,
     CancellationToken stopping
@@ -70,13 +68,11 @@ sealed class BootstrapGuard(
     {
         try
         {
-            var (retries, since) = (0, network.Time.GetTimestamp());
-            for (
-                var attempt = 0;
-                !isOver && network.Time.GetElapsedTime(since) < PollTimeout && !await HasAnsweredAsync(peer, attempt);
-                attempt++
+            var (attempt, since) = (0, network.Time.GetTimestamp());
+            while (
+                !isOver && network.Time.GetElapsedTime(since) < PollTimeout && !await HasAnsweredAsync(peer, attempt)
             )
-                await Task.Delay(PeerDialer.Redials.Delay(retries++), network.Time, stopping);
+                await Task.Delay(PeerDialer.Redials.Delay(attempt++), network.Time, stopping);
             Release(peer);
         }
         catch (Exception e)
@@ -90,7 +86,7 @@ sealed class BootstrapGuard(
     {
         if (
             network.UrlOf(peer, attempt) is not { } url
-            || await ClusterJoin.TryAskAsync(tls, url, stopping) is not { } answer
+            || await ClusterJoin.TryAskAsync(network.Tls, url, stopping) is not { } answer
             || answer.ClusterId != network.ClusterId
         )
             return false;

@@ -66,11 +66,9 @@ static class ClusterJoin
     static BootException DiskLost(NodeOptions options, string why, string then) =>
         new(
             $"{why}, but its disk is empty ({options.DataDirectory}): bring its data back, or, if it is lost,"
-                + $" remove the member (etcdctl member remove), add it anew {then}"
-        )
-        {
-            ExitCode = ExitCode.DataMissing,
-        };
+                + $" remove the member (etcdctl member remove), add it anew {then}",
+            ExitCode.DataMissing
+        );
 
     public static List<string> Others(NodeOptions options) =>
         [

@@ -1,6 +1,4 @@
-using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
-using Store.Protocol.Replicated;
 using Store.Raft;
 
 namespace Store.Node.Bootstrap;
@@ -29,22 +27,16 @@ public static class ForcedNewCluster
                 $"--force-new-cluster: {self} is not a member of the cluster that its data describe; start a"
                     + " member that is, or restore a snapshot"
             );
-        var changes = new List<ConfigChange>();
+        var changes = new List<(ConfigChangeKind, Member)>();
         if (learners.Contains(self))
-            changes.Add(Change(ConfigChangeKind.Promote, self));
+            changes.Add((ConfigChangeKind.Promote, new() { ID = self.Value }));
         foreach (var other in voters.Union(learners).Where(id => id != self).Order())
-            changes.Add(Change(ConfigChangeKind.Remove, other));
+            changes.Add((ConfigChangeKind.Remove, new() { ID = other.Value }));
         if (changes.Count == 0)
             return null;
 
         var last = start.Entries is [.., var entry] ? entry.Index : start.Snapshot.Index;
-        var term = new Term(start.HardState.Term.Value + 1);
-        var entries = changes
-            .Select(
-                (change, i) => new Entry(term, new(last.Value + (ulong)i + 1), EntryKind.ConfigChange, change.Encode())
-            )
-            .ToArray();
-        return new(0, new HardState(term, NodeId.None, entries[^1].Index), entries, null);
+        return InitialMembership.Committed(new(start.HardState.Term.Value + 1), after: last, changes);
     }
 
     public static RaftStart Append(RaftStart start, PersistRequest forced) =>
@@ -77,7 +69,4 @@ public static class ForcedNewCluster
         }
         return (voters, learners);
     }
-
-    static ConfigChange Change(ConfigChangeKind kind, NodeId id) =>
-        new(kind, id, new MemberChange { Member = new Member { ID = id.Value } }.ToByteArray());
 }

@@ -1,8 +1,8 @@
-using System.Collections.Immutable;
 using Google.Protobuf;
 using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Protocol;
+using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
@@ -31,7 +31,7 @@ public static class InitialMembership
         if (!PeerUrls.AreSame(self.PeerUrls, options.InitialAdvertisePeerUrls))
         {
             throw new BootException(
-                $"--initial-cluster has {Join(self.PeerUrls, options.Name)} but missing from"
+                $"--initial-cluster has {new InitialMember(options.Name, self.PeerUrls)} but missing from"
                     + $" --initial-advertise-peer-urls={string.Join(',', options.InitialAdvertisePeerUrls)} (the two"
                     + " must name the same URLs)"
             );
@@ -62,29 +62,28 @@ public static class InitialMembership
     /// One change for each member at index 1..n of term 1, committed from the start, as etcd has them: members that
     /// join later learn of the first ones from the log like of any other.
     /// </summary>
-    public static PersistRequest Entries(IReadOnlyList<ClusterMember> members)
-    {
-        var term = new Term(1);
-        var entries = new Entry[members.Count];
-        for (var i = 0; i < entries.Length; i++)
-        {
-            var change = new MemberChange { Member = MemberResponses.Of(members[i]) };
-            entries[i] = new(
-                term,
-                new((ulong)i + 1),
-                EntryKind.ConfigChange,
-                new ConfigChange(ConfigChangeKind.AddVoter, members[i].Id, change.ToByteArray()).Encode()
-            );
-        }
-        return new(0, new HardState(term, NodeId.None, new((ulong)entries.Length)), entries, null);
-    }
+    public static PersistRequest Entries(IReadOnlyList<ClusterMember> members) =>
+        Committed(
+            new(1),
+            after: LogIndex.Zero,
+            members.Select(member => (ConfigChangeKind.AddVoter, MemberResponses.Of(member)))
+        );
 
-    static string Join(ImmutableArray<string> urls, string name) =>
-        string.Join(',', urls.Select(url => $"{name}={url}"));
+    /// <summary>The write that appends the changes to the log and commits them without an election.</summary>
+    internal static PersistRequest Committed(Term term, LogIndex after, IEnumerable<(ConfigChangeKind, Member)> changes)
+    {
+        var entries = new List<Entry>();
+        foreach (var (kind, member) in changes)
+        {
+            var change = new ConfigChange(kind, new(member.ID), new MemberChange { Member = member }.ToByteArray());
+            entries.Add(new(term, after += 1, EntryKind.ConfigChange, change.Encode()));
+        }
+        return new(0, new HardState(term, NodeId.None, after), entries, null);
+    }
 }
 
 /// <summary>This member cannot start; the message is one line that says what is wrong and what to do.</summary>
-public sealed class BootException(string message) : Exception(message)
+public sealed class BootException(string message, ExitCode exitCode = ExitCode.Failure) : Exception(message)
 {
-    public ExitCode ExitCode { get; init; } = ExitCode.Failure;
+    public ExitCode ExitCode => exitCode;
 }

@@ -56,11 +56,9 @@ sealed class StartupRebuild(NodeOptions options, HttpDialer tls, TimeProvider ti
             $"{failure.Message}; {reason}. If no healthy member is left, restore a backup or run: store salvage"
                 + $" --data-dir {options.DataDirectory}"
                 + (options.WalDirectory is { } wal ? $" --wal-dir {wal}" : "")
-                + " --output-dir NEW"
-        )
-        {
-            ExitCode = ExitCode.DataCorrupt,
-        };
+                + " --output-dir NEW",
+            ExitCode.DataCorrupt
+        );
 
     /// <summary>Any member can provide the state, but only voters can vouch for the log.</summary>
     List<string> SourceUrls(DataDirectory data, CorruptPart part)

@@ -21,7 +21,7 @@ sealed class TickSource(TimeProvider time, TimeSpan interval)
         var now = time.GetTimestamp();
         if (now < due)
             return 0;
-        var step = ToTimestamp(time, interval);
+        var step = Math.Max(1, (long)(interval.TotalSeconds * time.TimestampFrequency));
         var ticks = (now - due) / step + 1;
         due += ticks * step;
         if (ticks <= TicksAtOnceMax)
@@ -29,7 +29,4 @@ sealed class TickSource(TimeProvider time, TimeSpan interval)
         skipped = interval * (ticks - TicksAtOnceMax);
         return TicksAtOnceMax;
     }
-
-    static long ToTimestamp(TimeProvider time, TimeSpan span) =>
-        Math.Max(1, (long)(span.TotalSeconds * time.TimestampFrequency));
 }

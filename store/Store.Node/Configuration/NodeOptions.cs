@@ -113,7 +113,10 @@ public enum InitialClusterState
 }
 
 /// <summary>A member of the cluster as `--initial-cluster` names it.</summary>
-public sealed record InitialMember(string Name, ImmutableArray<string> PeerUrls);
+public sealed record InitialMember(string Name, ImmutableArray<string> PeerUrls)
+{
+    public override string ToString() => string.Join(',', PeerUrls.Select(url => $"{Name}={url}"));
+}
 
 public enum AutoCompactionMode
 {

@@ -9,10 +9,12 @@ namespace Store.Node.Maintenance;
 /// </summary>
 sealed class CorruptionChecker(IntegrityOptions options, ReplicaLoop loop, TimeProvider time)
 {
+    Revision compared = Revision.Initial;
+
     public Task RunAsync(CancellationToken stopping) =>
         Task.WhenAll(
             EveryAsync(options.Interval, () => true, stopping),
-            EveryAsync(options.AfterCompactionInterval, CompactedSince(), stopping)
+            EveryAsync(options.AfterCompactionInterval, HasCompactedAgain, stopping)
         );
 
     async Task EveryAsync(TimeSpan interval, Func<bool> isDue, CancellationToken stopping)
@@ -27,16 +29,12 @@ sealed class CorruptionChecker(IntegrityOptions options, ReplicaLoop loop, TimeP
         }
     }
 
-    Func<bool> CompactedSince()
+    bool HasCompactedAgain()
     {
-        var compared = Revision.Initial;
-        return () =>
-        {
-            var compacted = loop.View.Compacted;
-            if (compacted <= compared)
-                return false;
-            compared = compacted;
-            return true;
-        };
+        var compacted = loop.View.Compacted;
+        if (compacted <= compared)
+            return false;
+        compared = compacted;
+        return true;
     }
 }

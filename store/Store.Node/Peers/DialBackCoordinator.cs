@@ -70,9 +70,8 @@ sealed class DialBackCoordinator(PeerNetwork network) : IAsyncDisposable
         var url = link.ConnectedUrl ?? link.Urls[0];
         try
         {
-            await using var stream = (
-                await network.Dialer.DialAsync(url, link.Id, channel, nonce, closed.Token)
-            ).Stream;
+            var dialed = await network.Dialer.DialAsync(url, link.Id, channel, closed.Token, nonce);
+            await using var stream = dialed.Stream;
             if (stream is null)
                 return;
             var input = PipeReader.Create(stream, PeerDialer.ReaderOptions);

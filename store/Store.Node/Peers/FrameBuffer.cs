@@ -79,9 +79,8 @@ public sealed class FrameBuffer : IBufferWriter<byte>
     public void Consume(int count)
     {
         start += count;
-        if (start < end)
-            return;
-        Clear();
+        if (start >= end)
+            Clear();
     }
 
     public void Clear()

@@ -10,13 +10,13 @@ struct PayloadReader(ReadOnlyMemory<byte> payload)
 
     public readonly int Remaining => payload.Length - position;
 
-    public byte Byte() => Take(1)[0];
+    public byte Byte() => Take(1).Span[0];
 
     public bool Bool() => Byte() != 0;
 
-    public int Int() => BinaryPrimitives.ReadInt32LittleEndian(Take(4));
+    public int Int() => BinaryPrimitives.ReadInt32LittleEndian(Take(4).Span);
 
-    public ulong Long() => BinaryPrimitives.ReadUInt64LittleEndian(Take(8));
+    public ulong Long() => BinaryPrimitives.ReadUInt64LittleEndian(Take(8).Span);
 
     /// <summary>A number of things that take at least so many bytes each: never more than the frame can hold.</summary>
     public int Count(int bytesEach)
@@ -27,23 +27,15 @@ struct PayloadReader(ReadOnlyMemory<byte> payload)
         return count;
     }
 
-    public ReadOnlyMemory<byte> Bytes()
-    {
-        var length = Int();
-        if (length < 0 || length > Remaining)
-            throw new InvalidDataException("frame ends too early");
-        var bytes = payload.Slice(position, length);
-        position += length;
-        return bytes;
-    }
+    public ReadOnlyMemory<byte> Bytes() => Take(Int());
 
     public string Text() => System.Text.Encoding.UTF8.GetString(Bytes().Span);
 
-    ReadOnlySpan<byte> Take(int count)
+    ReadOnlyMemory<byte> Take(int count)
     {
-        if (count > Remaining)
+        if (count < 0 || count > Remaining)
             throw new InvalidDataException("frame ends too early");
-        var bytes = payload.Span.Slice(position, count);
+        var bytes = payload.Slice(position, count);
         position += count;
         return bytes;
     }

@@ -168,7 +168,7 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
         throw new IOException("the member closed the connection");
     }
 
-    bool Take(FrameType type, ReadOnlyMemory<byte> payload)
+    void Take(FrameType type, ReadOnlyMemory<byte> payload)
     {
         batchBytes += payload.Length + FrameBuffer.HeaderBytes + 1;
         var reader = new PayloadReader(payload);
@@ -180,7 +180,8 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
                 break;
             case FrameType.Pong:
                 Volatile.Write(ref lastPongTimestamp, network.Time.GetTimestamp());
-                PeerNetwork.CountRoundTrip(peer, network.Time.GetElapsedTime((long)reader.Long()));
+                var roundTrip = network.Time.GetElapsedTime((long)reader.Long());
+                PeerMetrics.RoundTripSeconds.Of(("To", peer.ToString())).Record(roundTrip.TotalSeconds);
                 break;
             case FrameType.DialBack:
                 network.DialBacks.Start(peer, nonce: reader.Long(), (PeerChannel)reader.Byte());
@@ -190,7 +191,6 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
                     batch.Add(message);
                 break;
         }
-        return true;
     }
 
     /// <summary>Hands the messages of one read to the replica as one batch.</summary>

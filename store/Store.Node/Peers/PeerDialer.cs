@@ -34,20 +34,12 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
 
     /// <summary>Returns the upgraded connection, or the member's reason for rejecting it.</summary>
     /// <exception cref="IOException">No member responded.</exception>
-    public Task<DialResult> DialAsync(
-        string peerUrl,
-        NodeId to,
-        PeerChannel channel,
-        CancellationToken cancellationToken
-    ) => DialAsync(peerUrl, to, channel, dialBackNonce: 0, cancellationToken);
-
-    /// <inheritdoc cref="DialAsync(string, NodeId, PeerChannel, CancellationToken)"/>
     public async Task<DialResult> DialAsync(
         string peerUrl,
         NodeId to,
         PeerChannel channel,
-        ulong dialBackNonce,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        ulong dialBackNonce = 0
     )
     {
         if (

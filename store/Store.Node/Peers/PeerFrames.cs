@@ -27,12 +27,12 @@ static class PeerFrames
 
     /// <summary>
     /// Hands every frame to <paramref name="handle"/>, in memory that then belongs to it, and calls
-    /// <paramref name="paused"/> whenever all that has arrived was handed out. Ends when the other side closes or
-    /// <paramref name="handle"/> answers false; throws <see cref="InvalidDataException"/> on damage.
+    /// <paramref name="paused"/> whenever all that has arrived was handed out. Ends when the other side closes;
+    /// throws <see cref="InvalidDataException"/> on damage.
     /// </summary>
     public static async Task ReadAsync(
         PipeReader input,
-        Func<FrameType, ReadOnlyMemory<byte>, bool> handle,
+        Action<FrameType, ReadOnlyMemory<byte>> handle,
         Action? paused,
         CancellationToken cancellationToken
     )
@@ -42,17 +42,17 @@ static class PeerFrames
         {
             var read = await input.ReadAsync(cancellationToken);
             var buffer = read.Buffer;
-            var (goOn, took) = (true, false);
-            while (goOn && TryTake(ref buffer, out var body))
+            var took = false;
+            while (TryTake(ref buffer, out var body))
             {
                 took = true;
-                goOn = handle((FrameType)body.Span[0], body[1..]);
+                handle((FrameType)body.Span[0], body[1..]);
             }
             var left = buffer.Length;
             input.AdvanceTo(buffer.Start, buffer.End);
             paused?.Invoke();
             unfinished.Hold(left, isNext: took);
-            if (!goOn || read.IsCompleted || read.IsCanceled)
+            if (read.IsCompleted || read.IsCanceled)
                 return;
         }
     }

@@ -139,9 +139,7 @@ sealed class PeerNetwork : IAsyncDisposable
 
     /// <summary>Makes sure that there is a link to the member at the addresses that the log, or the flags of a first
     /// start, give it.</summary>
-    public void AddPeer(NodeId id, IReadOnlyList<string> urls) => AddPeer(id, urls, isNamed: true);
-
-    void AddPeer(NodeId id, IReadOnlyList<string> urls, bool isNamed)
+    public void AddPeer(NodeId id, IReadOnlyList<string> urls, bool isNamed = true)
     {
         if (Namespace.Length > 0)
             urls = [.. urls.Select(url => PeerUrlRewriter.Move(url, Namespace))];
@@ -253,11 +251,7 @@ sealed class PeerNetwork : IAsyncDisposable
         var isRemoval = answer.Result == HandshakeResult.RemovedMember;
         // Anybody can introduce himself and is dialled then. His word must not end this member, unless it has no log
         // yet and knows nobody else.
-        if (
-            isRemoval
-            && !(links.TryGetValue(id, out var link) && link.IsNamed)
-            && links.Values.Any(other => other.IsNamed)
-        )
+        if (isRemoval && LinkTo(id) is not { IsNamed: true } && links.Values.Any(other => other.IsNamed))
             return;
         LogRejection(id, answer);
         // Also when it is no news: it may not have been believed before.
@@ -298,9 +292,6 @@ sealed class PeerNetwork : IAsyncDisposable
 
     /// <inheritdoc cref="BytesSentTo"/>
     internal static Counter BytesReceivedFrom(NodeId from) => PeerMetrics.ReceivedBytes.Of(("From", from.ToString()));
-
-    internal static void CountRoundTrip(NodeId to, TimeSpan duration) =>
-        PeerMetrics.RoundTripSeconds.Of(("To", to.ToString())).Record(duration.TotalSeconds);
 
     void Retire(NodeId id)
     {

@@ -10,7 +10,15 @@ namespace Store.Node.Persistence;
 /// second), and only what is flushed may be cut from the log. Then it saves the index of keys if a start without it
 /// would take much longer (<see cref="IndexAge"/>).
 /// </summary>
-sealed class EngineFlusher : IDisposable
+/// <param name="opened">The state at startup, all of which is durable.</param>
+sealed class EngineFlusher(
+    RocksEngine engine,
+    StateView opened,
+    TimeProvider time,
+    Action<LogIndex> flushed,
+    Action<StorageException> unsaved,
+    Action<Exception> failed
+) : IDisposable
 {
     const ulong EntriesMax = 20_000;
     static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(30);
@@ -19,19 +27,15 @@ sealed class EngineFlusher : IDisposable
     /// compact without pause.</summary>
     const int RestFactor = 4;
 
-    readonly TimeProvider time;
-    readonly Action<LogIndex> flushed;
-    readonly Action<StorageException> unsaved;
-    readonly Action<Exception> failed;
     readonly object gate = new();
-    readonly Thread thread;
-    RocksEngine engine;
-    LogIndex durable;
-    long sinceTimestamp;
+    Thread? thread;
+    RocksEngine engine = engine;
+    LogIndex durable = opened.Applied;
+    long sinceTimestamp = time.GetTimestamp();
     long restsUntil;
 
     /// <summary>Null while the state of a new engine is being opened.</summary>
-    StateView? newest;
+    StateView? newest = opened;
     IndexAge index;
     bool isWanted;
     bool mustSave;
@@ -41,22 +45,11 @@ sealed class EngineFlusher : IDisposable
     bool isRequested;
     bool stopping;
 
-    public EngineFlusher(
-        RocksEngine engine,
-        StateView durable,
-        TimeProvider time,
-        Action<LogIndex> flushed,
-        Action<StorageException> unsaved,
-        Action<Exception> failed
-    )
+    public void Start()
     {
-        (this.engine, newest, this.durable, this.time) = (engine, durable, durable.Applied, time);
-        (this.flushed, this.unsaved, this.failed) = (flushed, unsaved, failed);
-        sinceTimestamp = time.GetTimestamp();
         thread = new(Run) { Name = "engine flusher", IsBackground = true };
+        thread.Start();
     }
-
-    public void Start() => thread.Start();
 
     /// <summary>Called after each apply; nearly always just compares.</summary>
     public void Applied(StateView view)
@@ -230,7 +223,6 @@ sealed class EngineFlusher : IDisposable
             stopping = true;
             Monitor.Pulse(gate);
         }
-        if (thread.IsAlive)
-            thread.Join();
+        thread?.Join();
     }
 }

@@ -8,29 +8,22 @@ namespace Store.Node.Persistence;
 /// sync, and reports the newest sequence: so the loop never waits for the disk, and the disk is never idle while there
 /// is something to write.
 /// </summary>
-sealed class LogWriter : IDisposable
+sealed class LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Exception> failed) : IDisposable
 {
-    readonly WriteAheadLog log;
-    readonly Action<ulong> persisted;
-    readonly Action<Exception> failed;
     readonly Lock gate = new();
     readonly FutexEvent wakeup = new();
-    readonly Thread thread;
+    Thread? thread;
     List<PersistRequest> queued = [];
     List<PersistRequest> writing = [];
     LogIndex? cutTo;
     Action? maintenance;
     bool stopping;
 
-    public LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Exception> failed)
+    public void Start()
     {
-        this.log = log;
-        this.persisted = persisted;
-        this.failed = failed;
         thread = new(Run) { Name = "log writer", IsBackground = true };
+        thread.Start();
     }
-
-    public void Start() => thread.Start();
 
     public void Persist(PersistRequest request)
     {
@@ -109,7 +102,6 @@ sealed class LogWriter : IDisposable
         lock (gate)
             stopping = true;
         wakeup.Set();
-        if (thread.IsAlive)
-            thread.Join();
+        thread?.Join();
     }
 }

@@ -18,18 +18,17 @@ static class AppliedText
 
     public static string Of(AppliedEntries applied)
     {
-        var first = applied.First switch
-        {
-            { Kind: EntryKind.Normal, Data.IsEmpty: false } command => Of(command),
-            { } entry => $"entry:<index:{entry.Index} > ",
-            null => "",
-        };
+        var first = applied.First is { } entry ? Of(entry) : "";
         return applied.Count > 1 ? $"{first}and {applied.Count - 1} more" : first;
     }
 
     static string Of(Entry entry)
     {
-        if (LoggedCommand.TryRead(entry.Data) is not { } command)
+        if (
+            entry.Kind != EntryKind.Normal
+            || entry.Data.IsEmpty
+            || LoggedCommand.TryRead(entry.Data) is not { } command
+        )
             return $"entry:<index:{entry.Index} > ";
         var user = command.Username.Length > 0 ? $"username:\"{command.Username}\" " : "";
         return $"header:<ID:{command.RequestId} {user}> "

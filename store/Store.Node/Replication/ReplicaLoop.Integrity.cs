@@ -67,7 +67,7 @@ public sealed partial class ReplicaLoop
 
     /// <summary>Has the leader compare the content of all members.</summary>
     /// <returns>False if there is no leader, or it did not complete the comparison.</returns>
-    internal async Task<bool> CompareContentAtLeaderAsync(CancellationToken cancellationToken)
+    public async Task<bool> CompareContentAtLeaderAsync(CancellationToken cancellationToken)
     {
         var current = leadership;
         return !current.Leader.IsNone && await DuringAsync(current, CompareAsync, cancellationToken);

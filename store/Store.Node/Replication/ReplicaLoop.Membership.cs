@@ -62,19 +62,16 @@ public sealed partial class ReplicaLoop
         CancellationToken cancellationToken
     )
     {
+        var id = change.RequestId;
         // Another member may ask for anything, and what is proposed stands in the log of all.
         if (ProposalCheck.Check(kind, change) is not StoreError.None and var flaw)
-            return new(change.RequestId, flaw, null);
+            return new(id, flaw, null);
         if (
             kind is not (ConfigChangeKind.Remove or ConfigChangeKind.Promote)
             && !MemberUrls.AreValid(change.Member.PeerURLs)
         )
-            return new(change.RequestId, StoreError.MemberBadUrls, null);
-        return await RequestAsync(
-            change.RequestId,
-            replica => replica.ChangeMembership(kind, change),
-            cancellationToken
-        );
+            return new(id, StoreError.MemberBadUrls, null);
+        return await RequestAsync(id, replica => replica.ChangeMembership(kind, change), cancellationToken);
     }
 
     /// <summary>The leader's answer, given here only once the change is applied here too: the caller reads the members

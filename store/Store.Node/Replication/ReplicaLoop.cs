@@ -38,7 +38,6 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     readonly ILogger logger;
     readonly LoopInbox inbox;
     readonly TickSource ticks;
-    readonly LogTimings steps;
     readonly MemberClock clock;
     readonly TokenBucket slowApplies;
     readonly TokenBucket withheld;
@@ -80,7 +79,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         );
         inbox = new(QueuedRequestsMax, options.Memory.Proposals + options.RequestBytesMax);
         ticks = new(time, options.HeartbeatInterval);
-        steps = new(time);
+        Timings = new(time);
         clock = new(time, KernelClocks.SinceBoot, logger);
         slowApplies = TokenBucket.ForLogLines(time);
         withheld = TokenBucket.OncePer(WithheldPause, time);
@@ -100,7 +99,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
 
     public ClockReading Clock => clock.Read() with { Estimate = replica.ClockEstimate };
 
-    public LogTimings Timings => steps;
+    public LogTimings Timings { get; }
 
     public TimeInterval LastPause => pauses.Last;
 
@@ -122,8 +121,6 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     internal Action<NodeId> SendSnapshot { get; set; } = _ => { };
 
     internal Action<SnapshotMetadata> InstallSnapshot { get; set; } = _ => { };
-
-    internal Action<StateView> Applied { get; set; } = _ => { };
 
     internal Action FlushEngine { get; set; } = () => { };
 
@@ -260,7 +257,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         heartbeatProxy.Begin();
         var effects = replica.TakeEffects();
         heartbeatProxy.End();
-        RunEffects(effects, started, effects.Published is { } published ? Measure(published, started) : 0);
+        RunEffects(effects, started, effects.Published is null ? 0 : Measure(started));
     }
 
     /// <summary>A leader that is blocked, not just busy, falls silent so that the others can replace it. A short write
@@ -282,7 +279,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             else
                 replica.Receive(message);
         }
-        steps.Advance(replica.CommitIndex, batch.Syncs);
+        Timings.Advance(replica.CommitIndex, batch.Syncs);
         foreach (var (id, command, answer) in batch.Proposals)
         {
             // Another member may have asked for a change of membership under an id that it has guessed.
@@ -295,12 +292,8 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             action(replica);
         if (batch.Renewals.Count > 0)
             AskToRenew(batch.Renewals);
-        if (batch.Read is { } read)
-            AskToRead(read);
-    }
-
-    void AskToRead(TaskCompletionSource<StoreError> read)
-    {
+        if (batch.Read is not { } read)
+            return;
         reads.Add(++lastReadId, read);
         replica.Read(lastReadId);
     }
@@ -308,12 +301,11 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     void GiveTicks()
     {
         var due = ticks.Take(out var skipped);
-        if (due > 0)
-            replica.Clock = clock.ReadForTick();
-        for (var i = 0; i < due; i++)
-            replica.Tick();
         if (due == 0)
             return;
+        replica.Clock = clock.ReadForTick();
+        for (var i = 0; i < due; i++)
+            replica.Tick();
         compactionLeft |= replica.State.IsCompacting;
         ReplicationMetrics.SlowReadIndexes.Set(replica.ReadIndexRetries);
         slowLeaderLog.LogSlowReads(replica.ReadIndexRetries, lastReadId);
@@ -338,7 +330,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     /// <summary>A turn in which something was applied is taken for the apply: the rest of it only moves what is in
     /// memory.</summary>
     /// <returns>When it ended.</returns>
-    long Measure(StateView published, long began)
+    long Measure(long began)
     {
         var ended = time.GetTimestamp();
         var apply = time.GetElapsedTime(began, ended);
@@ -368,7 +360,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             network.Send(effects.Send);
         if (effects.Persist is { } request)
         {
-            var write = steps.Logged(request);
+            var write = Timings.Logged(request);
             writer.Persist(request);
             if (write is not null && answers.Count > 0)
                 RecordWrite(request.Entries, write);
@@ -407,7 +399,6 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         }
         network.Follow(published.Cluster);
         FollowVerdicts(published);
-        Applied(published);
         Published?.Invoke(published);
         RetryRenewals();
     }
@@ -464,7 +455,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     void OnLeaderChanged()
     {
         knownLeader = status.Leader;
-        steps.LeaderChanged(hasLeader: !knownLeader.IsNone);
+        Timings.LeaderChanged(hasLeader: !knownLeader.IsNone);
         if (!knownLeader.IsNone)
             ReplicationMetrics.LeaderChanges.Add();
         LeadershipChanged?.Invoke(status);

@@ -217,7 +217,7 @@ public static class StoreProcess
         CancellationToken stopping
     )
     {
-        while (!await node.CompareContentAsync(stopping))
+        while (!await node.Loop.CompareContentAtLeaderAsync(stopping))
         {
             await Task.Delay(ReadyPollInterval, stopping);
             await ReadyAsync(options, node, stopping);

@@ -65,10 +65,9 @@ sealed class PeerMessages : Parser
         }
     }
 
-    bool Handle(FrameType type, ReadOnlyMemory<byte> payload)
+    void Handle(FrameType type, ReadOnlyMemory<byte> payload)
     {
         if (validator.Read(type, payload, from: new(1), self: new(2)) is { } message)
             MessageCodec.Write(new(), message);
-        return true;
     }
 }

@@ -121,11 +121,7 @@ public sealed class MessageCodecTests
         var messages = new List<Message>();
         await PeerFrames.ReadAsync(
             PipeReader.Create(new(bytes)),
-            (type, payload) =>
-            {
-                messages.Add(MessageCodec.Read(type, payload, From, To)!);
-                return true;
-            },
+            (type, payload) => messages.Add(MessageCodec.Read(type, payload, From, To)!),
             null,
             TestContext.Current.CancellationToken
         );

@@ -119,7 +119,7 @@ public sealed class OneWayNetworkTests : IDisposable
         var dialer = new PeerDialer(self.ClusterId, other, [], new(null, from: null, NullLogger.Instance));
         var closed = await Record.ExceptionAsync(async () =>
         {
-            var result = await dialer.DialAsync(cluster.Url(0), self.MemberId, PeerChannel.Snapshot, 7, Cancellation);
+            var result = await dialer.DialAsync(cluster.Url(0), self.MemberId, PeerChannel.Snapshot, Cancellation, 7);
             await using var stream = result.Stream!;
             Assert.Equal(0, await stream.ReadAsync(new byte[1], Cancellation));
         });
