@@ -4,9 +4,9 @@ using System.Diagnostics.Metrics;
 namespace Operator.Controller.Instrumentation;
 
 /// <summary>A counter whose label names are declared once. Callers pass the label values in the same order.</summary>
-sealed class CounterVec(Meter meter, string name, string help, params string[] labels)
+sealed class CounterVec(string name, string help, params string[] labels)
 {
-    readonly Counter<long> counter = meter.CreateCounter<long>(name, null, help);
+    readonly Counter<long> counter = OperatorMetrics.Source.CreateCounter<long>(name, null, help);
 
     public void Increment(params string[] values) => counter.Add(1, Tags.Of(labels, values));
 
@@ -15,9 +15,9 @@ sealed class CounterVec(Meter meter, string name, string help, params string[] l
 }
 
 /// <summary>A histogram of durations in seconds.</summary>
-sealed class HistogramVec(Meter meter, string name, string help, double[] buckets, params string[] labels)
+sealed class HistogramVec(string name, string help, double[] buckets, params string[] labels)
 {
-    readonly Histogram<double> histogram = meter.CreateHistogram<double>(
+    readonly Histogram<double> histogram = OperatorMetrics.Source.CreateHistogram<double>(
         name,
         null,
         help,
@@ -35,10 +35,15 @@ sealed class GaugeVec
     readonly ConcurrentDictionary<string, Func<Measurement<double>>> series = new();
     readonly string[] labels;
 
-    public GaugeVec(Meter meter, string name, string help, params string[] labels)
+    public GaugeVec(string name, string help, params string[] labels)
     {
         this.labels = labels;
-        meter.CreateObservableGauge(name, () => series.Values.Select(measure => measure()), null, help);
+        OperatorMetrics.Source.CreateObservableGauge(
+            name,
+            () => series.Values.Select(measure => measure()),
+            null,
+            help
+        );
     }
 
     public void Observe(Func<double> value, params string[] values) =>

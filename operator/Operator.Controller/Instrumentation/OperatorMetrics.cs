@@ -14,116 +14,88 @@ static class OperatorMetrics
 
     public static readonly string Version = typeof(OperatorMetrics).Assembly.GetName().Version!.ToString(3);
 
-    static readonly Meter Source = new(Meter);
+    /// <summary>Declared before the instruments, which add themselves to it.</summary>
+    public static readonly Meter Source = new(Meter);
+
+    static readonly string[] QueueLabels = ["name", "controller"];
     static readonly double[] Seconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
     static readonly double[] Minutes = [1, 2.5, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600];
     static int activeWorkers;
 
     public static readonly CounterVec Reconciles = new(
-        Source,
         "controller_runtime_reconcile_total",
         "Reconciles by result",
         "controller",
         "result"
     );
     public static readonly CounterVec ReconcileErrors = new(
-        Source,
         "controller_runtime_reconcile_errors_total",
         "Reconciles that failed",
         "controller"
     );
     public static readonly CounterVec Panics = new(
-        Source,
         "controller_runtime_reconcile_panics_total",
         "Reconciles that threw an unexpected exception",
         "controller"
     );
     public static readonly CounterVec TerminalErrors = new(
-        Source,
         "controller_runtime_terminal_reconcile_errors_total",
         "Reconciles that found an invalid spec",
         "controller"
     );
     public static readonly CounterVec Timeouts = new(
-        Source,
         "controller_runtime_reconcile_timeouts_total",
         "Reconciles that timed out",
         "controller"
     );
     public static readonly HistogramVec ReconcileTime = new(
-        Source,
         "controller_runtime_reconcile_time_seconds",
         "Duration of a reconcile",
         Seconds,
         "controller"
     );
     public static readonly GaugeVec ActiveWorkers = new(
-        Source,
         "controller_runtime_active_workers",
         "Reconciles in progress",
         "controller"
     );
     public static readonly GaugeVec MaxWorkers = new(
-        Source,
         "controller_runtime_max_concurrent_reconciles",
         "Maximum concurrent reconciles",
         "controller"
     );
 
-    public static readonly CounterVec QueueAdds = new(
-        Source,
-        "workqueue_adds_total",
-        "Keys added",
-        "name",
-        "controller"
-    );
+    public static readonly CounterVec QueueAdds = new("workqueue_adds_total", "Keys added", QueueLabels);
     public static readonly CounterVec QueueRetries = new(
-        Source,
         "workqueue_retries_total",
         "Keys requeued after a failure",
-        "name",
-        "controller"
+        QueueLabels
     );
     public static readonly HistogramVec QueueTime = new(
-        Source,
         "workqueue_queue_duration_seconds",
         "Time in the queue",
         Seconds,
-        "name",
-        "controller"
+        QueueLabels
     );
     public static readonly HistogramVec QueueWork = new(
-        Source,
         "workqueue_work_duration_seconds",
         "Processing time of a key",
         Seconds,
-        "name",
-        "controller"
+        QueueLabels
     );
-    public static readonly GaugeVec QueueDepth = new(
-        Source,
-        "workqueue_depth",
-        "Keys that wait for a worker",
-        "name",
-        "controller"
-    );
+    public static readonly GaugeVec QueueDepth = new("workqueue_depth", "Keys that wait for a worker", QueueLabels);
     public static readonly GaugeVec QueueUnfinished = new(
-        Source,
         "workqueue_unfinished_work_seconds",
         "Total running time of the reconciles in progress",
-        "name",
-        "controller"
+        QueueLabels
     );
     public static readonly GaugeVec QueueLongest = new(
-        Source,
         "workqueue_longest_running_processor_seconds",
         "Running time of the oldest reconcile in progress",
-        "name",
-        "controller"
+        QueueLabels
     );
 
     public static readonly CounterVec Requests = new(
-        Source,
         "rest_client_requests_total",
         "Requests to the API server",
         "code",
@@ -131,7 +103,6 @@ static class OperatorMetrics
         "host"
     );
     public static readonly HistogramVec RequestTime = new(
-        Source,
         "rest_client_request_duration_seconds",
         "Time until the response headers arrive",
         Seconds,
@@ -139,72 +110,57 @@ static class OperatorMetrics
         "host"
     );
     public static readonly GaugeVec Leader = new(
-        Source,
         "leader_election_master_status",
         "1 on the process that holds the Lease",
         "name"
     );
 
-    public static readonly CounterVec Relists = new(
-        Source,
-        "storeoperator_reflector_relists_total",
-        "Full lists",
-        "kind"
-    );
+    public static readonly CounterVec Relists = new("storeoperator_reflector_relists_total", "Full lists", "kind");
     public static readonly CounterVec UnreadableObjects = new(
-        Source,
         "storeoperator_unreadable_objects_total",
         "Received objects that could not be decoded completely",
         "kind"
     );
     public static readonly GaugeVec WatchSilence = new(
-        Source,
         "storeoperator_reflector_silence_seconds",
         "Time since the last watch event",
         "kind"
     );
     public static readonly GaugeVec LastWatchEvent = new(
-        Source,
         "storeoperator_reflector_last_event_timestamp_seconds",
         "Time of the last watch event",
         "kind"
     );
     public static readonly GaugeVec CachedObjects = new(
-        Source,
         "storeoperator_reflector_items",
         "Objects in the cache",
         "kind"
     );
 
     public static readonly CounterVec Steps = new(
-        Source,
         "storeoperator_steps_total",
         "Executed steps, by kind and result",
         "step",
         "result"
     );
     public static readonly CounterVec Operations = new(
-        Source,
         "storeoperator_operation_total",
         "Membership operations that started or succeeded, by kind and result",
         "operation",
         "result"
     );
     public static readonly HistogramVec OperationTime = new(
-        Source,
         "storeoperator_operation_duration_seconds",
         "Duration of a membership operation",
         Minutes,
         "operation"
     );
     public static readonly CounterVec Violations = new(
-        Source,
         "storeoperator_invariant_violations_total",
         "Violated safety invariants; always 0",
         "invariant"
     );
     public static readonly GaugeVec BuildInfo = new(
-        Source,
         "storeoperator_build_info",
         "1, with the version of the operator",
         "version"
