@@ -21,18 +21,12 @@ static class CertificateSigner
             key,
             HashAlgorithmName.SHA256
         );
-        request.CertificateExtensions.Add(
-            new X509BasicConstraintsExtension(
-                certificateAuthority: true,
-                hasPathLengthConstraint: true,
-                0,
-                critical: true
-            )
-        );
-        request.CertificateExtensions.Add(
+        var extensions = request.CertificateExtensions;
+        extensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(pathLengthConstraint: 0));
+        extensions.Add(
             new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true)
         );
-        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        extensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         using var signed = request.CreateSelfSigned(
             new DateTimeOffset(now - Certificate.Skew),
             new DateTimeOffset(now + validity)
@@ -53,22 +47,12 @@ static class CertificateSigner
         using var signer = X509Certificate2.CreateFromPem(authority.Pem, authority.KeyPem);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={commonName}", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(
-            new X509BasicConstraintsExtension(
-                certificateAuthority: false,
-                hasPathLengthConstraint: false,
-                0,
-                critical: true
-            )
-        );
-        request.CertificateExtensions.Add(
-            new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true)
-        );
-        request.CertificateExtensions.Add(
-            new X509EnhancedKeyUsageExtension([new(ServerPurpose), new(ClientPurpose)], critical: false)
-        );
-        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        request.CertificateExtensions.Add(
+        var extensions = request.CertificateExtensions;
+        extensions.Add(X509BasicConstraintsExtension.CreateForEndEntity(critical: true));
+        extensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
+        extensions.Add(new X509EnhancedKeyUsageExtension([new(ServerPurpose), new(ClientPurpose)], critical: false));
+        extensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        extensions.Add(
             X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
                 signer,
                 includeKeyIdentifier: true,
@@ -76,11 +60,9 @@ static class CertificateSigner
             )
         );
         if (names.Count > 0)
-            request.CertificateExtensions.Add(Names(names));
-        var (from, until) = (
-            Later(now - Certificate.Skew, authority.NotBefore),
-            now + validity < authority.NotAfter ? now + validity : authority.NotAfter
-        );
+            extensions.Add(Names(names));
+        var from = new[] { now - Certificate.Skew, authority.NotBefore }.Max();
+        var until = new[] { now + validity, authority.NotAfter }.Min();
         using var signed = request.Create(signer, new DateTimeOffset(from), new DateTimeOffset(until), Serial());
         return (signed.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
@@ -106,6 +88,4 @@ static class CertificateSigner
 
         return builder.Build();
     }
-
-    static DateTime Later(DateTime one, DateTime other) => one > other ? one : other;
 }
