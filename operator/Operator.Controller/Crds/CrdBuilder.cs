@@ -61,8 +61,8 @@ static class CrdBuilder
         // Tools that wait for health treat an object without a status as healthy.
         if (properties["status"]!["properties"]!["observedGeneration"] is not null)
             properties["status"]!["default"] = new JsonObject { ["observedGeneration"] = -1 };
-        properties.Insert(0, "apiVersion", Described("string", "Version of the schema of this object."));
-        properties.Insert(1, "kind", Described("string", "Kind of this object."));
+        properties.Insert(0, "apiVersion", SchemaBuilder.Described<string>("Version of the schema of this object."));
+        properties.Insert(1, "kind", SchemaBuilder.Described<string>("Kind of this object."));
         properties.Insert(2, "metadata", new JsonObject { ["type"] = "object" });
         return schema;
     }
@@ -84,9 +84,6 @@ static class CrdBuilder
             AllowEmptying(property);
         }
     }
-
-    static JsonObject Described(string type, string description) =>
-        new() { ["type"] = type, ["description"] = description };
 
     static JsonObject Names(ResourceAttribute resource) =>
         new()

@@ -76,14 +76,8 @@ static class PodSchemas
         var schema = new JsonObject { ["type"] = "object", ["properties"] = properties };
         if (required.Count > 0)
             schema["required"] = required;
-        JsonNode[] rules =
-        [
-            .. PodTemplateRules
-                .All.Where(rule => rule.Model == type)
-                .Select(rule => new JsonObject { ["rule"] = rule.Rule, ["message"] = rule.Message }),
-        ];
-        if (rules.Length > 0)
-            schema["x-kubernetes-validations"] = new JsonArray(rules);
+        foreach (var (_, rule, message) in PodTemplateRules.All.Where(rule => rule.Model == type))
+            SchemaBuilder.Add(schema, new(rule, message));
         return schema;
     }
 

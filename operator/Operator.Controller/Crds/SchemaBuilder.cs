@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using k8s.Models;
 using Operator.Api;
 using Operator.Api.Schema;
+using Operator.Controller.KubernetesApi;
 
 namespace Operator.Controller.Crds;
 
@@ -21,18 +22,13 @@ static class SchemaBuilder
             schema["description"] = doc.Text;
         var properties = new JsonObject();
         var required = new JsonArray();
-        foreach (
-            var property in type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
-                .OrderBy(property => property.MetadataToken)
-        )
+        foreach (var (name, property) in DecodeError.FieldsOf(type).OrderBy(field => field.Property.MetadataToken))
         {
-            if (property.GetCustomAttribute<JsonPropertyNameAttribute>() is not { } name)
-                continue;
             if (include is not null && !include(property))
                 continue;
-            properties[name.Name] = Property(property);
+            properties[name] = Property(property);
             if (property.GetCustomAttribute<System.Runtime.CompilerServices.RequiredMemberAttribute>() is not null)
-                required.Add(name.Name);
+                required.Add(name);
         }
 
         schema["properties"] = properties;
@@ -88,17 +84,15 @@ static class SchemaBuilder
     /// <summary><c>kubectl explain</c> shows descriptions, and neither limits nor defaults.</summary>
     static string Description(PropertyInfo property, string text)
     {
-        var (choice, assumed, pattern) = (
-            property.GetCustomAttribute<OneOfAttribute>(),
-            property.GetCustomAttribute<DefaultAttribute>(),
-            property.GetCustomAttribute<PatternAttribute>()
-        );
         var words = new List<string> { text };
-        if (choice is not null)
+        if (property.GetCustomAttribute<OneOfAttribute>() is { } choice)
             words.Add($"One of: {string.Join(", ", choice.Values)}.");
-        if (assumed is not null)
+        if (property.GetCustomAttribute<DefaultAttribute>() is { } assumed)
             words.Add($"Default: {assumed.Value}.");
-        else if (pattern is not null && !text.Contains("such as", StringComparison.Ordinal))
+        else if (
+            property.GetCustomAttribute<PatternAttribute>() is { } pattern
+            && !text.Contains("such as", StringComparison.Ordinal)
+        )
             words.Add($"Example: {pattern.Like}.");
         return string.Join(' ', words);
     }
@@ -132,7 +126,7 @@ static class SchemaBuilder
         }
     }
 
-    static void Add(JsonObject schema, CelRule rule) =>
+    public static void Add(JsonObject schema, CelRule rule) =>
         (schema[Validations] ??= new JsonArray())
             .AsArray()
             .Add(new JsonObject { ["rule"] = rule.Rule, ["message"] = rule.Message });
@@ -150,27 +144,17 @@ static class SchemaBuilder
         var type = Nullable.GetUnderlyingType(declared) ?? declared;
         if (type == typeof(string) || type.IsEnum || type == typeof(Reason))
             return new JsonObject { ["type"] = "string" };
-        if (type == typeof(bool))
-            return new JsonObject { ["type"] = "boolean" };
-        if (type == typeof(int))
-            return new JsonObject { ["type"] = "integer", ["format"] = "int32" };
-        if (type == typeof(long))
-            return new JsonObject { ["type"] = "integer", ["format"] = "int64" };
         if (type == typeof(DateTime))
             return new JsonObject { ["type"] = "string", ["format"] = "date-time" };
         if (type == typeof(Quantity))
             return QuantitySchema();
         if (type == typeof(V1Condition))
             return Condition();
-        if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IReadOnlyList<>))
-            return new JsonObject { ["type"] = "array", ["items"] = OfType(type.GetGenericArguments()[0]) };
-        if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IReadOnlyDictionary<,>))
-            return new JsonObject
-            {
-                ["type"] = "object",
-                ["additionalProperties"] = OfType(type.GetGenericArguments()[1]),
-            };
-        return type.Namespace == typeof(V1Condition).Namespace ? PodSchemas.Of(type) : Object(type);
+        if (type.GenericTypeArguments is [var item])
+            return new JsonObject { ["type"] = "array", ["items"] = OfType(item) };
+        if (type.GenericTypeArguments is [_, var value])
+            return new JsonObject { ["type"] = "object", ["additionalProperties"] = OfType(value) };
+        return type.IsPrimitive || type.Namespace == typeof(V1Condition).Namespace ? PodSchemas.Of(type) : Object(type);
     }
 
     internal static JsonObject Anything() =>
@@ -199,30 +183,25 @@ static class SchemaBuilder
             ["type"] = "object",
             ["properties"] = new JsonObject
             {
-                ["type"] = Text("What the condition is about."),
+                ["type"] = Described<string>("What the condition is about."),
                 ["status"] = new JsonObject
                 {
                     ["type"] = "string",
                     ["description"] = "True, False or Unknown.",
                     ["enum"] = new JsonArray("True", "False", "Unknown"),
                 },
-                ["reason"] = Text("Why, in one word."),
-                ["message"] = Text("Why, in a sentence."),
-                ["observedGeneration"] = new JsonObject
-                {
-                    ["type"] = "integer",
-                    ["format"] = "int64",
-                    ["description"] = "The spec's generation that was looked at.",
-                },
-                ["lastTransitionTime"] = new JsonObject
-                {
-                    ["type"] = "string",
-                    ["format"] = "date-time",
-                    ["description"] = "When status last changed.",
-                },
+                ["reason"] = Described<string>("Why, in one word."),
+                ["message"] = Described<string>("Why, in a sentence."),
+                ["observedGeneration"] = Described<long>("The spec's generation that was looked at."),
+                ["lastTransitionTime"] = Described<DateTime>("When status last changed."),
             },
             ["required"] = new JsonArray("type", "status", "reason", "message", "lastTransitionTime"),
         };
 
-    static JsonObject Text(string description) => new() { ["type"] = "string", ["description"] = description };
+    public static JsonObject Described<T>(string description)
+    {
+        var schema = OfType(typeof(T));
+        schema["description"] = description;
+        return schema;
+    }
 }
