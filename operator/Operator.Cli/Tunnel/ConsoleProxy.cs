@@ -87,14 +87,8 @@ sealed class ConsoleProxy : IDisposable
             response.StatusCode = (int)reply.StatusCode;
             response.AddHeader("Content-Security-Policy", ContentSecurityPolicy);
             response.ContentType = reply.Content.Headers.ContentType?.ToString();
-            foreach (
-                var (name, values) in reply.Headers.IntersectBy(
-                    ResponseHeaders,
-                    header => header.Key,
-                    StringComparer.OrdinalIgnoreCase
-                )
-            )
-                response.AddHeader(name, string.Join(", ", values));
+            foreach (var name in ResponseHeaders.Where(reply.Headers.Contains))
+                response.AddHeader(name, string.Join(", ", reply.Headers.GetValues(name)));
             await using var body = await reply.Content.ReadAsStreamAsync(cancellation);
             await body.CopyToAsync(response.OutputStream, cancellation);
         }

@@ -40,7 +40,7 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
         var conditions = before
             .Where(old => !types.Append(ConditionTypes.Reconciling).Any(type => Has(old, "type", type)))
             .Select(old => old.DeepClone());
-        var notices = types.Select(type => Condition(type, reason, message, Find(before, type), generation, now));
+        var notices = types.Select(Condition);
         var status = new JsonObject
         {
             // Helm and Flux ignore the conditions of an older generation.
@@ -50,12 +50,24 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
         if (typeof(T) == typeof(StoreBackup) || typeof(T) == typeof(StoreRestore))
             status["message"] = message;
         fence.Require();
-        var refused = await api.PatchStatusAsync<T>(
-            key,
-            new JsonObject { ["status"] = status }.ToJsonString(),
-            cancellation
-        );
+        var patch = new JsonObject { ["status"] = status };
+        var refused = await api.PatchStatusAsync<T>(key, patch.ToJsonString(), cancellation);
         return refused is { NotFound: false } ? refused : null;
+
+        JsonObject Condition(string type)
+        {
+            var value = type == ConditionTypes.Stalled ? "True" : "False";
+            var since = Find(before, type) is { } old && Has(old, "status", value) ? old["lastTransitionTime"] : null;
+            return new()
+            {
+                ["type"] = type,
+                ["status"] = value,
+                ["reason"] = reason.ToString(),
+                ["message"] = message,
+                ["observedGeneration"] = generation,
+                ["lastTransitionTime"] = since?.DeepClone() ?? now,
+            };
+        }
     }
 
     /// <summary>The condition that kubectl shows of a kind, and the one that all of them have.</summary>
@@ -65,10 +77,8 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
         : [ConditionTypes.Stalled];
 
     static List<JsonObject> ConditionsOf(JsonElement item) =>
-        item.TryGetProperty("status", out var status)
-        && status.ValueKind == JsonValueKind.Object
-        && status.TryGetProperty("conditions", out var conditions)
-        && conditions.ValueKind == JsonValueKind.Array
+        ObjectReader.Field(ObjectReader.Field(item, "status"), "conditions")
+            is { ValueKind: JsonValueKind.Array } conditions
             ?
             [
                 .. conditions
@@ -84,28 +94,4 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
 
     static bool Has(JsonObject condition, string field, string text) =>
         condition[field] is JsonValue value && value.TryGetValue<string>(out var said) && said == text;
-
-    static JsonObject Condition(
-        string type,
-        Reason reason,
-        string message,
-        JsonObject? before,
-        long generation,
-        string now
-    )
-    {
-        var status = type == ConditionTypes.Stalled ? "True" : "False";
-        return new()
-        {
-            ["type"] = type,
-            ["status"] = status,
-            ["reason"] = reason.ToString(),
-            ["message"] = message,
-            ["observedGeneration"] = generation,
-            ["lastTransitionTime"] =
-                before is not null && Has(before, "status", status)
-                    ? before["lastTransitionTime"]?.DeepClone() ?? now
-                    : now,
-        };
-    }
 }

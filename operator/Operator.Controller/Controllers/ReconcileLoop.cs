@@ -139,28 +139,20 @@ sealed partial class ReconcileLoop<T>(
             if (unexpected)
                 OperatorMetrics.Panics.Increment(OperatorMetrics.ControllerName);
             queue.AddRateLimited(key);
-            if (unexpected)
-                await NoteAsync(
-                    key,
-                    Reason.ReconcileFailed,
-                    $"the operator fails on what this object says, and tries again ({failure.GetType().Name}:"
-                        + $" {failure.Message}); its log says where",
-                    cancellation
-                );
-            else if (time.GetElapsedTime(failing.GetOrAdd(key, time.GetTimestamp())) >= Lasts)
-                await NoteAsync(
-                    key,
-                    Reason.ReconcileFailed,
-                    $"the operator cannot look after this object, and tries again: {Describe(failure)}",
-                    cancellation
-                );
+            if (unexpected || time.GetElapsedTime(failing.GetOrAdd(key, time.GetTimestamp())) >= Lasts)
+                await NoteAsync(key, Reason.ReconcileFailed, Describe(failure, unexpected), cancellation);
         }
     }
 
-    static string Describe(Exception failure) =>
-        failure is OperationCanceledException
-            ? $"a pass took longer than {ReconcileTimeout.TotalSeconds:0} s"
-            : failure.Message;
+    static string Describe(Exception failure, bool unexpected)
+    {
+        if (unexpected)
+            return $"the operator fails on what this object says, and tries again ({failure.GetType().Name}:"
+                + $" {failure.Message}); its log says where";
+        var timeout = $"a pass took longer than {ReconcileTimeout.TotalSeconds:0} s";
+        var cause = failure is OperationCanceledException ? timeout : failure.Message;
+        return $"the operator cannot look after this object, and tries again: {cause}";
+    }
 
     /// <summary>A refusal is tried again: nothing else tells the object's owner.</summary>
     async Task NoteAsync(ObjectKey key, Reason reason, string why, CancellationToken cancellation)
@@ -192,15 +184,10 @@ sealed partial class ReconcileLoop<T>(
 
     void Schedule(ObjectKey key, Result result)
     {
-        if (result.Error is not null)
-        {
+        if (result.Error is null)
+            queue.Forget(key);
+        else
             queue.AddRateLimited(key);
-            if (result.Again is { } latest)
-                queue.AddAfter(key, latest);
-            return;
-        }
-
-        queue.Forget(key);
         if (result.Again is { } delay)
             queue.AddAfter(key, delay);
     }

@@ -29,9 +29,7 @@ sealed class RejectedSteps
 
     public void Remove(ObjectKey key, Step step)
     {
-        var left = Of(key)
-            .Where(pair => pair.Key != step.Identity())
-            .ToDictionary(pair => pair.Key, pair => pair.Value, StringComparer.Ordinal);
+        var left = Of(key).Where(pair => pair.Key != step.Identity()).ToDictionary(StringComparer.Ordinal);
         if (left.Count > 0)
             steps[key] = left;
         else

@@ -72,12 +72,10 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
     /// <summary>Null when it says what it said before.</summary>
     static V1Condition? Changed(StoreCluster cluster, StoreClusterStatus status, string type)
     {
-        var before = Before(cluster, type);
+        var before = Conditions.Find(cluster.Status?.Conditions, type);
         var now = Conditions.Find(status.Conditions, type);
         return now is null || (before?.Status == now.Status && before.Reason == now.Reason) ? null : now;
     }
-
-    static V1Condition? Before(StoreCluster cluster, string type) => Conditions.Find(cluster.Status?.Conditions, type);
 
     [LoggerMessage(LogLevel.Information, "{Cluster}: Ready={Status} {Reason}: {Message}")]
     partial void LogReadyChanged(ObjectKey cluster, string status, string reason, string message);

@@ -32,10 +32,8 @@ sealed class StoreBackupController(
             return Result.Done;
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
             return Result.After(VeleroRestoreGuard.PollInterval);
-        var (own, key) = (
-            ObjectKey.Of(entity),
-            new ObjectKey(entity.Metadata.NamespaceProperty, entity.Status?.Cluster ?? entity.Spec.Cluster)
-        );
+        var own = ObjectKey.Of(entity);
+        var key = own with { Name = entity.Status?.Cluster ?? entity.Spec.Cluster };
         var cluster = caches.Clusters.Get(key);
         var pods = caches.MembersPods(key);
         var reports = await agents.AllAsync(key, pods, cancellation);

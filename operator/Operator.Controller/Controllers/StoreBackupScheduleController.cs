@@ -28,11 +28,10 @@ sealed class StoreBackupScheduleController(
     {
         if (entity.Metadata.DeletionTimestamp is not null)
             return Result.Done;
-        var (key, mine, now) = (
-            ObjectKey.Of(entity),
-            caches.Backups.All.Where(backup => Owns(entity, backup)).ToList(),
-            Now()
-        );
+        var key = ObjectKey.Of(entity);
+        var mine = caches.Backups.All.Where(backup => Owns(entity, backup)).ToList();
+        // Kubernetes stores times to the second.
+        var now = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds());
         var run = ScheduleRun.Decide(
             entity,
             caches.Clusters.Get(new ObjectKey(key.Namespace, entity.Spec.Cluster)),
@@ -97,11 +96,4 @@ sealed class StoreBackupScheduleController(
     static bool Owns(StoreBackupSchedule schedule, StoreBackup backup) =>
         backup.Metadata.NamespaceProperty == schedule.Metadata.NamespaceProperty
         && backup.Metadata.OwnerReferences?.Any(owner => owner.Uid == schedule.Metadata.Uid) == true;
-
-    /// <summary>As Kubernetes writes times: to the second.</summary>
-    DateTime Now()
-    {
-        var now = time.GetUtcNow().UtcDateTime;
-        return now.AddTicks(-(now.Ticks % TimeSpan.TicksPerSecond));
-    }
 }

@@ -41,7 +41,7 @@ sealed class StoreRestoreController(
         var around = new RestoreContext(
             caches.Clusters.Get(key),
             entity.Spec.Backup is { } named ? caches.Backups.Get(new ObjectKey(key.Namespace, named)) : null,
-            OtherOf(entity),
+            OtherOf(entity, key),
             await agents.AllAsync(key, pods, cancellation)
         )
         {
@@ -74,14 +74,10 @@ sealed class StoreRestoreController(
 
     public void Forget(ObjectKey key) => refusals.TryRemove(key, out _);
 
-    string? OtherOf(StoreRestore entity) =>
+    string? OtherOf(StoreRestore entity, ObjectKey cluster) =>
         caches
-            .Restores.All.Where(other =>
-                other.Status is { UnderWay: true }
-                && other.Metadata.Uid != entity.Metadata.Uid
-                && other.Spec.Cluster == entity.Spec.Cluster
-                && other.Metadata.NamespaceProperty == entity.Metadata.NamespaceProperty
-            )
+            .RestoresOf(cluster)
+            .Where(other => other.Status is { UnderWay: true } && other.Metadata.Uid != entity.Metadata.Uid)
             .Select(other => other.Metadata.Name)
             .Order(StringComparer.Ordinal)
             .FirstOrDefault();

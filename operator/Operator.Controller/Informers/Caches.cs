@@ -115,6 +115,9 @@ sealed class Caches
                 ),
         ];
 
+    public IEnumerable<StoreRestore> RestoresOf(ObjectKey cluster) =>
+        Restores.All.Where(restore => restore.Namespace() == cluster.Namespace && restore.Spec.Cluster == cluster.Name);
+
     /// <summary>Objects of a cluster that cannot be read, and why.</summary>
     public IReadOnlyList<string> UnreadableOf(ObjectKey cluster) =>
         [
@@ -126,14 +129,10 @@ sealed class Caches
                 .Concat(Budgets.UnreadableOf(cluster))
                 .Concat(NetworkPolicies.UnreadableOf(cluster))
                 .Where(flaw => ReservedNames.Contains(cluster.Name, flaw.Key.Name))
-                .Select(flaw => $"{flaw.Kind} {flaw.Key.Name} cannot be read: {flaw.Why}")
-                .Concat(
-                    reflectors
-                        .Where(reflector =>
-                            reflector is { Refusal: not null } && reflector.Namespace == cluster.Namespace
-                        )
-                        .Select(reflector => $"objects of kind {reflector.Kind} cannot be read: {reflector.Refusal}")
-                ),
+                .Select(flaw => $"{flaw.Kind} {flaw.Key.Name} cannot be read: {flaw.Why}"),
+            .. from reflector in reflectors
+            where reflector.Refusal is not null && reflector.Namespace == cluster.Namespace
+            select $"objects of kind {reflector.Kind} cannot be read: {reflector.Refusal}",
         ];
 
     public Task Synced => Task.WhenAll(reflectors.Select(reflector => reflector.Synced));
@@ -153,7 +152,5 @@ sealed class Caches
     }
 
     static ObjectKey? ByLabel(IKubernetesObject<V1ObjectMeta> item) =>
-        item.Metadata.Labels is { } labels && labels.TryGetValue(Labels.Cluster, out var cluster)
-            ? new ObjectKey(item.Metadata.NamespaceProperty, cluster)
-            : null;
+        item.GetLabel(Labels.Cluster) is { } cluster ? new ObjectKey(item.Namespace(), cluster) : null;
 }

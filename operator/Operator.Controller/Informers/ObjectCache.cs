@@ -36,12 +36,8 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
 
     /// <summary>The versions at which the last objects ended.</summary>
     readonly Dictionary<ObjectKey, ulong> ends = [];
-    volatile Snapshot snapshot = new(
-        ImmutableDictionary<ObjectKey, T>.Empty,
-        ImmutableDictionary<ObjectKey, ImmutableSortedDictionary<string, T>>.Empty
-    );
-
-    volatile ImmutableDictionary<ObjectKey, Unreadable> unreadable = ImmutableDictionary<ObjectKey, Unreadable>.Empty;
+    volatile Snapshot snapshot = new([], []);
+    volatile ImmutableDictionary<ObjectKey, Unreadable> unreadable = [];
 
     public int Count => snapshot.Items.Count;
 
@@ -127,11 +123,11 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
 
     /// <summary>Nobody may say any more what became of them. They may be back at any version.</summary>
     /// <returns>Those that were there.</returns>
-    public IReadOnlyList<T> Forget(Func<T, bool> inScope)
+    public IReadOnlyList<T> Forget(string @namespace)
     {
         lock (gate)
         {
-            var forgotten = snapshot.Items.Values.Where(inScope).ToList();
+            var forgotten = snapshot.Items.Values.Where(item => item.Namespace() == @namespace).ToList();
             foreach (var item in forgotten)
                 snapshot = Drop(snapshot, ObjectKey.Of(item), item);
             return forgotten;
@@ -146,31 +142,30 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
     public IReadOnlyList<T> Replace(
         IReadOnlyList<T> items,
         string resourceVersion,
-        Func<T, bool> inScope,
         IReadOnlyList<Unreadable>? flaws = null,
         string? scope = null
     )
     {
-        var gone = new List<T>();
+        var listedAt = Parse(resourceVersion);
+        bool IsCovered(ObjectKey key, ulong version) =>
+            (scope is null || key.Namespace == scope) && version <= listedAt;
+        List<T> gone;
         lock (gate)
         {
             var listed = items.Select(ObjectKey.Of).Concat(flaws?.Select(flaw => flaw.Key) ?? []).ToHashSet();
             unreadable = unreadable.RemoveRange(
-                unreadable.Keys.Where(key =>
-                    (scope is null || key.Namespace == scope)
-                    && Parse(unreadable[key].Version) <= Parse(resourceVersion)
-                )
+                unreadable.Keys.Where(key => IsCovered(key, Parse(unreadable[key].Version)))
             );
-            foreach (var (key, item) in snapshot.Items)
-            {
-                if (!listed.Contains(key) && inScope(item) && Version(item) <= Parse(resourceVersion))
-                    gone.Add(item);
-            }
-
+            gone =
+            [
+                .. All.Where(item =>
+                    !listed.Contains(ObjectKey.Of(item)) && IsCovered(ObjectKey.Of(item), Version(item))
+                ),
+            ];
             foreach (var item in gone)
             {
                 snapshot = Drop(snapshot, ObjectKey.Of(item), item);
-                End(ObjectKey.Of(item), Parse(resourceVersion));
+                End(ObjectKey.Of(item), listedAt);
             }
         }
 

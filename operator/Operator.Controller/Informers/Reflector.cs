@@ -85,13 +85,7 @@ sealed partial class Reflector<T>(
         var (items, version, unreadable) = response.Value!;
         Refusal = null;
         OperatorMetrics.Relists.Increment(Kind);
-        var gone = store.Replace(
-            items,
-            version,
-            item => @namespace is null || item.Metadata.NamespaceProperty == @namespace,
-            unreadable,
-            @namespace
-        );
+        var gone = store.Replace(items, version, unreadable, @namespace);
         quota?.KeepOnly<T>(@namespace, key => store.Get(key) is not null);
         foreach (var item in items.Concat(gone))
             Announce(item);
@@ -113,7 +107,7 @@ sealed partial class Reflector<T>(
         // What is left of other kinds belongs to no StoreCluster that anybody looks after.
         if (ObjectReader.IsCustom<T>())
         {
-            foreach (var gone in store.Forget(item => item.Metadata.NamespaceProperty == @namespace))
+            foreach (var gone in store.Forget(@namespace!))
                 Announce(gone);
             quota?.KeepOnly<T>(@namespace, key => store.Get(key) is not null);
         }
@@ -136,8 +130,8 @@ sealed partial class Reflector<T>(
         using var stream = await response.Content.ReadAsStreamAsync(cancellation);
         await foreach (var change in WatchReader.ReadAsync<T>(stream, IdleTimeout, time, quota, cancellation))
         {
-            if (change.Kind == WatchEventKind.Error)
-                return await RefusedAsync(change.Error!, version, cancellation);
+            if (change.Error is { } error)
+                return await RefusedAsync(error, version, cancellation);
             Seen();
             Take(change);
             version = change.ResourceVersion ?? version;
@@ -166,9 +160,9 @@ sealed partial class Reflector<T>(
 
     void Take(WatchEvent<T> change)
     {
-        if (change.Flaw is { } flaw)
+        if (change.Read.Flaw is { } flaw)
         {
-            if (change.Kind == WatchEventKind.Delete)
+            if (change.IsDeletion)
             {
                 quota?.Free<T>(flaw.Key);
                 store.Remove(flaw);
@@ -179,10 +173,10 @@ sealed partial class Reflector<T>(
             return;
         }
 
-        if (change.Object is not { } item)
+        if (change.Read.Object is not { } item)
             return;
 
-        if (change.Kind == WatchEventKind.Delete)
+        if (change.IsDeletion)
         {
             quota?.Free<T>(ObjectKey.Of(item));
             store.Remove(item);

@@ -44,19 +44,11 @@ sealed class CacheQuota(long maxBytes)
         // Others are made by the operator as well, and it would make again what it does not see.
         if (ObjectReader.IsCustom<T>() && IsOneTooMany(kind, key))
             return default;
-        return new Reading<T>(
-            null,
-            ObjectReader.Name<T>(
-                item,
-                $"there is no room for it: the operator keeps no more than {maxBytes >> 20} MiB of the"
-                    + $" objects of a namespace, and {2 * maxBytes >> 20} MiB of those of all; delete some,"
-                    + " take long annotations away, or give the operator more memory. It looks again every few"
-                    + " minutes"
-            ) with
-            {
-                OverQuota = true,
-            }
-        );
+        var why =
+            $"there is no room for it: the operator keeps no more than {maxBytes >> 20} MiB of the"
+            + $" objects of a namespace, and {2 * maxBytes >> 20} MiB of those of all; delete some,"
+            + " take long annotations away, or give the operator more memory. It looks again every few minutes";
+        return new Reading<T>(null, ObjectReader.Name<T>(item, why) with { OverQuota = true });
     }
 
     /// <summary>Before a list, which tells of all anew.</summary>

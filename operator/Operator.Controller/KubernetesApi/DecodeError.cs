@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using k8s.Models;
 using Operator.Api;
+using Operator.Core.Model;
 
 namespace Operator.Controller.KubernetesApi;
 
@@ -16,31 +17,29 @@ static class DecodeError
 
     /// <param name="value">That cannot be read as the type.</param>
     /// <param name="path">Of the value, with a dot in front.</param>
-    public static string Find(Type type, JsonElement value, string path, JsonSerializerOptions options)
+    public static string Find(Type type, JsonElement value, string path)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
         if (value.ValueKind == JsonValueKind.Object && Missing(type, value) is { } missing)
             return $"{(path + "." + missing)[1..]} is missing";
         foreach (var (name, its, child) in Children(type, value))
         {
-            if (!CanBeRead(its, child, options))
-                return Find(its, child, path + name, options);
+            if (!CanBeRead(its, child))
+                return Find(its, child, path + name);
         }
 
         var field = path.Length > 0 ? path[1..] : "the object";
         return value.ValueKind == JsonValueKind.Null ? $"{field} is null; leave it out, or give it a value"
             // Values of variables may be secret, and this goes into statuses, events and logs.
             : field.Contains(".env[", StringComparison.Ordinal) ? $"{field} is of the wrong kind; write {Wanted(type)}"
-            : $"{field} is {Shown(value)}; write {Wanted(type)}";
+            : $"{field} is {BoundedText.Of(value.GetRawText(), MaxQuotedLength)}; write {Wanted(type)}";
     }
 
-    static bool CanBeRead(Type? type, JsonElement value, JsonSerializerOptions options)
+    static bool CanBeRead(Type type, JsonElement value)
     {
-        if (type is null)
-            return false;
         try
         {
-            value.Deserialize(type, options);
+            value.Deserialize(type, GuardedJson.Options);
             return true;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
@@ -65,19 +64,13 @@ static class DecodeError
             return value
                 .EnumerateObject()
                 .Select(entry => ($".{entry.Name}", type.GetGenericArguments()[^1], entry.Value));
-        return FieldsOf(type)
-            .Where(field => value.TryGetProperty(field.Name, out _))
-            .Select(field => (Field: field, Value: value.GetProperty(field.Name)))
+        return from field in FieldsOf(type)
+            let child = ObjectReader.Field(value, field.Name)
+            let isNull = child.ValueKind == JsonValueKind.Null
             // What must not be null and is, fails by itself; what may be is as good as left out.
-            .Where(field => field.Value.ValueKind != JsonValueKind.Null || IsNeeded(field.Field.Property))
-            .OrderByDescending(field => field.Value.ValueKind == JsonValueKind.Null)
-            .Select(field =>
-                (
-                    $".{field.Field.Name}",
-                    field.Value.ValueKind == JsonValueKind.Null ? typeof(void) : field.Field.Property.PropertyType,
-                    field.Value
-                )
-            );
+            where child.ValueKind != JsonValueKind.Undefined && (!isNull || IsNeeded(field.Property))
+            orderby isNull descending
+            select ($".{field.Name}", isNull ? typeof(void) : field.Property.PropertyType, child);
     }
 
     static bool IsNeeded(PropertyInfo property)
@@ -91,9 +84,6 @@ static class DecodeError
             .Select(property => (property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name, property))
             .Where(field => field.Name is not null)
             .Select(field => (field.Name!, field.property));
-
-    static string Shown(JsonElement value) =>
-        value.GetRawText() is { Length: > MaxQuotedLength } text ? text[..MaxQuotedLength] + "..." : value.GetRawText();
 
     static string Wanted(Type type) =>
         type switch

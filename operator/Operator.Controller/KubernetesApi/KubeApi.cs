@@ -46,17 +46,14 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
 
     /// <summary>A name that a tenant gives and no object can have is not found: in an address it would lead elsewhere,
     /// as a blank one does to the list of all. Kubernetes takes any text for the name of a claim's volume.</summary>
-    Task<ApiResult<T>> GetAsync<T>(string? @namespace, string name, CancellationToken cancellation)
-        where T : class =>
-        IsName(name) && (@namespace is null || IsName(@namespace))
-            ? SendAsync<T>(HttpMethod.Get, ResourceKind.Of<T>().Path(@namespace, name), null, cancellation)
-            : Task.FromResult<ApiResult<T>>(
-                new ApiError(
-                    HttpStatusCode.NotFound,
-                    "NotFound",
-                    $"no {ResourceKind.Of<T>().Kind} can have the name \"{name}\""
-                )
-            );
+    async Task<ApiResult<T>> GetAsync<T>(string? @namespace, string name, CancellationToken cancellation)
+        where T : class
+    {
+        var kind = ResourceKind.Of<T>();
+        if (!IsName(name) || (@namespace is not null && !IsName(@namespace)))
+            return new ApiError(HttpStatusCode.NotFound, "NotFound", $"no {kind.Kind} can have the name \"{name}\"");
+        return await SendAsync<T>(HttpMethod.Get, kind.Path(@namespace, name), null, cancellation);
+    }
 
     static bool IsName(string name) => name.Length > 0 && name[0] != '.' && Uri.EscapeDataString(name) == name;
 
@@ -95,7 +92,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         while (true)
         {
             var path = ResourceKind.Of<T>().Path(@namespace) + selection + Query("continue", next);
-            var page = await ReadPageAsync(path, Take, cancellation);
+            var page = await SendAsync(HttpMethod.Get, path, null, new ListReader(Take).ReadAsync, cancellation);
             if (page.Error is { } error)
                 return error;
             if (bytes > MaxUncachedBytes)
@@ -109,17 +106,13 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         }
     }
 
-    Task<ApiResult<ListReader>> ReadPageAsync(string path, Action<JsonElement> take, CancellationToken cancellation) =>
-        SendAsync<ListReader>(
-            HttpMethod.Get,
-            path,
-            null,
-            async (body, deadline) =>
-            {
-                var reader = new ListReader(take);
-                await reader.ReadAsync(body, deadline);
-                return reader;
-            },
+    /// <summary>Lists the objects that carry the operator's labels for a StoreCluster.</summary>
+    public Task<ApiResult<Listing<T>>> ListManagedAsync<T>(ObjectKey cluster, CancellationToken cancellation)
+        where T : class =>
+        ListAsync<T>(
+            cluster.Namespace,
+            $"{Labels.ManagedByOperator},{Labels.Cluster}={cluster.Name}",
+            fields: null,
             cancellation
         );
 
@@ -148,7 +141,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     public Task<ApiResult<T>> ReplaceStatusAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>, IHasStatus
     {
-        var path = PathOf<T>(ObjectKey.Of(value), "status");
+        var path = PatchPathOf<T>(ObjectKey.Of(value), "status");
         static Fields Add(string path, object? value) =>
             new()
             {
@@ -161,12 +154,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             Add("/metadata/resourceVersion", value.Metadata.ResourceVersion),
             Add("/status", value.Status),
         ];
-        return SendAsync<T>(
-            HttpMethod.Patch,
-            $"{path}?fieldManager={Names.FieldManager}",
-            Json(patch, "application/json-patch+json"),
-            cancellation
-        );
+        return SendAsync<T>(HttpMethod.Patch, path, Json(patch, "application/json-patch+json"), cancellation);
     }
 
     /// <summary>Server-side apply: the value holds exactly the fields that this operator owns; those it no longer holds
@@ -175,19 +163,14 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         SendAsync<T>(
             HttpMethod.Patch,
-            PathOf<T>(ObjectKey.Of(value)) + $"?fieldManager={Names.FieldManager}&force=true",
+            PatchPathOf<T>(ObjectKey.Of(value)) + "&force=true",
             Json(value, "application/apply-patch+yaml"),
             cancellation
         );
 
     public Task<ApiResult<T>> MergePatchAsync<T>(ObjectKey key, Fields patch, CancellationToken cancellation)
         where T : class =>
-        SendAsync<T>(
-            HttpMethod.Patch,
-            PathOf<T>(key) + $"?fieldManager={Names.FieldManager}",
-            Json(patch, "application/merge-patch+json"),
-            cancellation
-        );
+        SendAsync<T>(HttpMethod.Patch, PatchPathOf<T>(key), Json(patch, "application/merge-patch+json"), cancellation);
 
     /// <summary>Of an object that may be unreadable as a <typeparamref name="T"/>.</summary>
     public Task<ApiResult<JsonDocument>> GetTextAsync<T>(ObjectKey key, CancellationToken cancellation) =>
@@ -197,7 +180,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     public Task<ApiError?> PatchStatusAsync<T>(ObjectKey key, string json, CancellationToken cancellation) =>
         SendIgnoringBodyAsync(
             HttpMethod.Patch,
-            PathOf<T>(key, "status") + $"?fieldManager={Names.FieldManager}",
+            PatchPathOf<T>(key, "status"),
             Content(json, "application/merge-patch+json"),
             cancellation
         );
@@ -244,18 +227,15 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     public static async Task<ApiError> ReadErrorAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
         var body = await response.Content.ReadAsStringAsync(cancellation);
+        var code = response.StatusCode;
         try
         {
             var status = KubernetesJson.Deserialize<V1Status>(body);
-            return new ApiError(
-                response.StatusCode,
-                status?.Reason ?? response.StatusCode.ToString(),
-                status?.Message ?? body
-            );
+            return new ApiError(code, status?.Reason ?? code.ToString(), status?.Message ?? body);
         }
         catch (JsonException)
         {
-            return new ApiError(response.StatusCode, response.StatusCode.ToString(), body);
+            return new ApiError(code, code.ToString(), body);
         }
     }
 
@@ -345,8 +325,10 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         return response.Error;
     }
 
-    static string PathOf<T>(ObjectKey key, string? subresource = null) =>
-        ResourceKind.Of<T>().Path(key.Namespace, key.Name, subresource);
+    static string PathOf<T>(ObjectKey key) => ResourceKind.Of<T>().Path(key.Namespace, key.Name);
+
+    static string PatchPathOf<T>(ObjectKey key, string? subresource = null) =>
+        $"{ResourceKind.Of<T>().Path(key.Namespace, key.Name, subresource)}?fieldManager={Names.FieldManager}";
 
     static StringContent Json(object value, string type = "application/json") =>
         Content(KubernetesJson.Serialize(value), type);

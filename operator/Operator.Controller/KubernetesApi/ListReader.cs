@@ -22,7 +22,7 @@ sealed class ListReader(Action<JsonElement> take)
     /// <summary>Where the next page begins; null on the last one.</summary>
     public string? Continue { get; private set; }
 
-    public async Task ReadAsync(Stream body, CancellationToken cancellation)
+    public async Task<ApiResult<ListReader>> ReadAsync(Stream body, CancellationToken cancellation)
     {
         var reader = PipeReader.Create(body, new StreamPipeReaderOptions(bufferSize: BufferBytes));
         try
@@ -39,7 +39,7 @@ sealed class ListReader(Action<JsonElement> take)
                     // Taken for an empty list, it would say that everything is gone.
                     if (ResourceVersion.Length == 0)
                         throw new JsonException("it is no list");
-                    return;
+                    return this;
                 }
 
                 left = buffer.Length;

@@ -54,9 +54,6 @@ static class ObjectReader
     /// <summary>Of levels below spec and status. A pod's own affinity has ten.</summary>
     const int MaxLevels = 32;
 
-    /// <summary>The fields of a StoreCluster's spec that the schema does not check completely.</summary>
-    static readonly string[] Unchecked = ["podTemplate"];
-
     public static Reading<T> Read<T>(JsonElement item)
         where T : class
     {
@@ -69,10 +66,7 @@ static class ObjectReader
             return read;
         own.Metadata = Kept(own.Metadata);
         return own is StoreCluster cluster
-            ? read with
-            {
-                Object = (T)(object)(cluster with { Status = cluster.Status?.Bounded() }),
-            }
+            ? new((T)(object)(cluster with { Status = cluster.Status?.Bounded() }), Flaw: null)
             : read;
     }
 
@@ -111,7 +105,7 @@ static class ObjectReader
         // Without what is wrong it can be observed and reported on like any other; nothing is changed meanwhile.
         if (
             typeof(T) == typeof(StoreCluster)
-            && WithoutUnchecked(item) is { } rest
+            && WithoutPodTemplate(item) is { } rest
             && TryRead<StoreCluster>(rest, out _) is { } cluster
         )
             return new Reading<T>((T)(object)(cluster with { Flaw = why }), Flaw: null);
@@ -139,13 +133,10 @@ static class ObjectReader
             // Converters throw what they like: the fields are looked at one by one below.
         }
 
-        why = Bounded(DecodeError.Find(typeof(T), item, "", GuardedJson.Options));
+        // Names of entries are the tenant's, and may be long.
+        why = BoundedText.Of(DecodeError.Find(typeof(T), item, ""), MaxMessageLength);
         return null;
     }
-
-    /// <summary>Names of entries are the tenant's, and may be long.</summary>
-    static string Bounded(string words, int most = MaxMessageLength) =>
-        words.Length <= most ? words : words[..most] + "...";
 
     /// <summary>One of the operator's own kinds, as opposed to those of cert-manager and Prometheus.</summary>
     public static bool IsCustom<T>() => typeof(T).GetCustomAttribute<ResourceAttribute>()?.Group == "storecluster.io";
@@ -156,28 +147,24 @@ static class ObjectReader
                 + " object; take something away"
             : null;
 
-    static string? OutOfBounds(JsonElement item)
-    {
-        if (item.ValueKind != JsonValueKind.Object)
-            return null;
-        return OutOfBounds(item, "spec", MaxSpecBytes, "put long texts into a ConfigMap")
-            ?? OutOfBounds(
-                item,
-                "status",
-                MaxStatusBytes,
-                "take away what is not the operator's with kubectl edit --subresource=status"
-            );
-    }
+    static string? OutOfBounds(JsonElement item) =>
+        OutOfBounds(item, "spec", MaxSpecBytes, "put long texts into a ConfigMap")
+        ?? OutOfBounds(
+            item,
+            "status",
+            MaxStatusBytes,
+            "take away what is not the operator's with kubectl edit --subresource=status"
+        );
 
     static string? OutOfBounds(JsonElement item, string part, int maxBytes, string advice)
     {
-        if (!item.TryGetProperty(part, out var value))
+        if (Field(item, part) is not { ValueKind: not JsonValueKind.Undefined } value)
             return null;
         var bytes = JsonMarshal.GetRawUtf8Value(value).Length;
         if (bytes > maxBytes)
             return $"{part} has {bytes >> 10} KiB; make it smaller than {maxBytes >> 10} KiB, and {advice}";
         return OutOfBounds(value, level: 0) is { } wrong
-            ? $"{Bounded(part + wrong.Path, MaxPathLength)} {wrong.Words}"
+            ? $"{BoundedText.Of(part + wrong.Path, MaxPathLength)} {wrong.Words}"
             : null;
     }
 
@@ -211,21 +198,15 @@ static class ObjectReader
         return null;
     }
 
-    static JsonElement? WithoutUnchecked(JsonElement item)
+    /// <summary>It is the only field of a StoreCluster's spec that the schema does not check completely.</summary>
+    static JsonElement? WithoutPodTemplate(JsonElement item)
     {
-        if (
-            item.ValueKind != JsonValueKind.Object
-            || !item.TryGetProperty("spec", out var spec)
-            || spec.ValueKind != JsonValueKind.Object
-        )
+        if (Field(item, "spec").ValueKind != JsonValueKind.Object)
             return null;
-        var rest = JsonObject.Create(item)!;
-        var fields = spec.EnumerateObject()
-            .Where(field => !Unchecked.Contains(field.Name))
-            .Select(field => KeyValuePair.Create(field.Name, NodeOf(field.Value)));
         try
         {
-            rest["spec"] = new JsonObject(fields);
+            var rest = JsonObject.Create(item)!;
+            rest["spec"]!.AsObject().Remove("podTemplate");
             return JsonSerializer.SerializeToElement(rest);
         }
         catch (Exception failure) when (failure is JsonException or InvalidOperationException or ArgumentException)
@@ -234,35 +215,22 @@ static class ObjectReader
         }
     }
 
-    static JsonNode? NodeOf(JsonElement value) =>
-        value.ValueKind switch
-        {
-            JsonValueKind.Object => JsonObject.Create(value),
-            JsonValueKind.Array => JsonArray.Create(value),
-            JsonValueKind.Null => null,
-            _ => JsonValue.Create(value),
-        };
-
     public static Unreadable Name<T>(JsonElement item, string why)
     {
-        var metadata =
-            item.ValueKind == JsonValueKind.Object && item.TryGetProperty("metadata", out var found) ? found : default;
+        var metadata = Field(item, "metadata");
         var key = new ObjectKey(Text(metadata, "namespace") ?? "", Text(metadata, "name") ?? "");
         var cluster =
             IsCustom<T>() ? key
-            : metadata.ValueKind == JsonValueKind.Object
-            && metadata.TryGetProperty("labels", out var labels)
-            && Text(labels, Labels.Cluster) is { } name
-                ? new ObjectKey(key.Namespace, name)
+            : Text(Field(metadata, "labels"), Labels.Cluster) is { } name ? new ObjectKey(key.Namespace, name)
             : (ObjectKey?)null;
         return new Unreadable(ResourceKind.Of<T>().Kind, key, Text(metadata, "resourceVersion"), cluster, why);
     }
 
     /// <summary>Of a field; null when there is none, or it is no text.</summary>
     public static string? Text(JsonElement value, string name) =>
-        value.ValueKind == JsonValueKind.Object
-        && value.TryGetProperty(name, out var text)
-        && text.ValueKind == JsonValueKind.String
-            ? text.GetString()
-            : null;
+        Field(value, name) is { ValueKind: JsonValueKind.String } text ? text.GetString() : null;
+
+    /// <summary>Undefined when there is none, or the value is not an object.</summary>
+    public static JsonElement Field(JsonElement value, string name) =>
+        value.ValueKind == JsonValueKind.Object && value.TryGetProperty(name, out var found) ? found : default;
 }

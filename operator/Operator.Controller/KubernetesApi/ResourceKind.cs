@@ -13,19 +13,12 @@ sealed record ResourceKind(string Group, string Version, string Kind, string Plu
 
     public static ResourceKind Of<T>() => Kinds.GetOrAdd(typeof(T), Read);
 
-    public string ApiVersion => Group.Length == 0 ? Version : $"{Group}/{Version}";
-
     /// <summary>The path below the server's address; no namespace means all of them, no name the collection.</summary>
     public string Path(string? @namespace, string? name = null, string? subresource = null)
     {
         var root = Group.Length == 0 ? $"api/{Version}" : $"apis/{Group}/{Version}";
-        var collection = @namespace is null ? $"{root}/{Plural}" : $"{root}/namespaces/{@namespace}/{Plural}";
-        return (name, subresource) switch
-        {
-            (null, _) => collection,
-            (_, null) => $"{collection}/{name}",
-            _ => $"{collection}/{name}/{subresource}",
-        };
+        string?[] segments = [root, @namespace is null ? null : $"namespaces/{@namespace}", Plural, name, subresource];
+        return string.Join('/', segments.OfType<string>());
     }
 
     static ResourceKind Read(Type type)

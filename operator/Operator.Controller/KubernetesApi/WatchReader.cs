@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using k8s;
@@ -7,21 +8,9 @@ using k8s.Models;
 
 namespace Operator.Controller.KubernetesApi;
 
-enum WatchEventKind
-{
-    Upsert,
-    Delete,
-    Bookmark,
-    Error,
-}
-
 /// <summary>One line of a watch. A bookmark has only a resource version, an error only <see cref="Error"/>.</summary>
-sealed record WatchEvent<T>(WatchEventKind Kind, T? Object, string? ResourceVersion, ApiError? Error)
-    where T : class
-{
-    /// <summary>Of an upsert or a deletion without <see cref="Object"/>.</summary>
-    public Unreadable? Flaw { get; init; }
-}
+sealed record WatchEvent<T>(Reading<T> Read, string? ResourceVersion, bool IsDeletion = false, ApiError? Error = null)
+    where T : class;
 
 /// <summary>Reads a watch line by line, and gives up on one that has been silent for too long: a connection whose other
 /// end is gone says nothing.</summary>
@@ -43,8 +32,10 @@ static class WatchReader
             {
                 var result = await ReadWithinAsync(reader, idle, time, cancellation);
                 var buffer = result.Buffer;
-                while (TryTakeLine(ref buffer, out var line))
+                while (buffer.PositionOf((byte)'\n') is { } end)
                 {
+                    var line = buffer.Slice(0, end);
+                    buffer = buffer.Slice(buffer.GetPosition(1, end));
                     if (!line.IsEmpty)
                         yield return Parse<T>(line, quota);
                 }
@@ -82,63 +73,28 @@ static class WatchReader
         }
     }
 
-    static bool TryTakeLine(ref ReadOnlySequence<byte> buffer, out ReadOnlySequence<byte> line)
-    {
-        var end = buffer.PositionOf((byte)'\n');
-        if (end is null)
-        {
-            line = default;
-            return false;
-        }
-
-        line = buffer.Slice(0, end.Value);
-        buffer = buffer.Slice(buffer.GetPosition(1, end.Value));
-        return true;
-    }
-
     /// <summary>An object that cannot be read comes with what is wrong with it, and its resource version is not
     /// lost.</summary>
     static WatchEvent<T> Parse<T>(ReadOnlySequence<byte> line, CacheQuota? quota)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         using var document = JsonDocument.Parse(line, ObjectReader.Documents);
-        if (
-            document.RootElement is not { ValueKind: JsonValueKind.Object } change
-            || !change.TryGetProperty("object", out var item)
-            || item.ValueKind != JsonValueKind.Object
-        )
+        if (ObjectReader.Field(document.RootElement, "object") is not { ValueKind: JsonValueKind.Object } item)
             throw new JsonException("a line of the watch is no event");
-        var type = ObjectReader.Text(change, "type");
-        if (type == "ERROR")
-            return Failed<T>(item);
-        var version = item.TryGetProperty("metadata", out var metadata)
-            ? ObjectReader.Text(metadata, "resourceVersion")
-            : null;
-        if (type == "BOOKMARK")
-            return new WatchEvent<T>(WatchEventKind.Bookmark, null, version, null);
-        var read = ObjectReader.Read<T>(item);
-        if (type != "DELETED")
-            read = quota?.Take(read, item) ?? read;
-        return new WatchEvent<T>(
-            type == "DELETED" ? WatchEventKind.Delete : WatchEventKind.Upsert,
-            read.Object,
-            version,
-            null
-        )
+        var version = ObjectReader.Text(ObjectReader.Field(item, "metadata"), "resourceVersion");
+        switch (ObjectReader.Text(document.RootElement, "type"))
         {
-            Flaw = read.Flaw,
-        };
-    }
-
-    static WatchEvent<T> Failed<T>(JsonElement item)
-        where T : class
-    {
-        var status = KubernetesJson.Deserialize<V1Status>(item);
-        var error = new ApiError(
-            (System.Net.HttpStatusCode)(status.Code ?? 500),
-            status.Reason ?? "Error",
-            status.Message ?? ""
-        );
-        return new WatchEvent<T>(WatchEventKind.Error, null, null, error);
+            case "ERROR":
+                var status = KubernetesJson.Deserialize<V1Status>(item);
+                var code = (HttpStatusCode)(status.Code ?? 500);
+                return new(default, null, Error: new ApiError(code, status.Reason ?? "Error", status.Message ?? ""));
+            case "BOOKMARK":
+                return new(default, version);
+            case "DELETED":
+                return new(ObjectReader.Read<T>(item), version, IsDeletion: true);
+            default:
+                var read = ObjectReader.Read<T>(item);
+                return new(quota?.Take(read, item) ?? read, version);
+        }
     }
 }

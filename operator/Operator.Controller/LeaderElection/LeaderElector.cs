@@ -170,10 +170,7 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
     }
 
     /// <summary>Whether an operator like this one keeps it.</summary>
-    public static bool IsOperators(V1Lease lease) =>
-        lease.Metadata.Labels is { } labels
-        && labels.TryGetValue(Labels.ManagedBy, out var by)
-        && by == Labels.Operator;
+    public static bool IsOperators(V1Lease lease) => lease.GetLabel(Labels.ManagedBy) == Labels.Operator;
 
     V1Lease Fresh(int transitions)
     {

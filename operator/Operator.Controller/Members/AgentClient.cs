@@ -31,35 +31,23 @@ sealed class AgentClient(MemberDialer dial)
         CancellationToken cancellation
     )
     {
-        var asked = pods.Where(pod =>
-                pod.Spec?.Containers?.Any(container => container.Name == ContainerNames.Agent) == true
-                && pod.Status is { Phase: "Running", PodIP.Length: > 0 }
-            )
-            .Select(pod =>
-                (
-                    Name: MemberName.OfPod(cluster.Name, pod.Metadata.Name),
-                    pod.Status.PodIP,
-                    Location: AgentContainer.LocationOf(pod)
-                )
-            )
-            .Where(agent => agent.Name is not null)
-            .ToList();
         var responses = await Task.WhenAll(
-            asked.Select(async agent =>
-            {
-                var response = await StatusAsync(agent.PodIP, AgentJson.Default.AgentReport, cancellation);
-                return response is { HasPossibleTimes: true } && response.Bounded() is { } report
-                    ? report with
-                    {
-                        Location = report.Location is null ? null : agent.Location,
-                    }
-                    : null;
-            })
+            from pod in pods
+            where pod.Spec?.Containers?.Any(container => container.Name == ContainerNames.Agent) == true
+            where pod.Status is { Phase: "Running", PodIP.Length: > 0 }
+            let member = MemberName.OfPod(cluster.Name, pod.Metadata.Name)
+            where member is not null
+            select QueryAsync(member!.Value, pod)
         );
-        return asked
-            .Zip(responses)
-            .Where(pair => pair.Second is not null)
-            .ToDictionary(pair => pair.First.Name!.Value, pair => pair.Second!);
+        return responses.Where(one => one.Report is not null).ToDictionary(one => one.Member, one => one.Report!);
+
+        async Task<(MemberName Member, AgentReport? Report)> QueryAsync(MemberName member, V1Pod pod)
+        {
+            var response = await StatusAsync(pod.Status.PodIP, AgentJson.Default.AgentReport, cancellation);
+            if (response is not { HasPossibleTimes: true } || response.Bounded() is not { } report)
+                return (member, null);
+            return (member, report with { Location = report.Location is null ? null : AgentContainer.LocationOf(pod) });
+        }
     }
 
     /// <summary>Of the member that copies an etcd; null when nobody does, or it does not answer.</summary>

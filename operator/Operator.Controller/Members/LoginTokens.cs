@@ -13,7 +13,8 @@ sealed class LoginTokens(TimeProvider time)
     /// <summary>A trial costs the member a tenth of a second and a line in its log.</summary>
     static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
 
-    sealed record Login(string Uid, string Token, LoginUser User, string? Secret);
+    /// <param name="Secret">Uid of the operator's own Secret at the time of the login.</param>
+    public sealed record Login(string Uid, string Token, LoginUser User, string? Secret);
 
     sealed record Refusal(AuthSecrets Secrets, long At);
 
@@ -21,12 +22,9 @@ sealed class LoginTokens(TimeProvider time)
     readonly ConcurrentDictionary<ObjectKey, Refusal> refusals = new();
 
     /// <summary>Of this very StoreCluster, and not of a former one of the same name.</summary>
-    public (string Token, LoginUser User, string? Secret)? Of(StoreCluster cluster) =>
-        logins.TryGetValue(ObjectKey.Of(cluster), out var login) && login.Uid == cluster.Uid()
-            ? (login.Token, login.User, login.Secret)
-            : null;
+    public Login? Of(StoreCluster cluster) =>
+        logins.TryGetValue(ObjectKey.Of(cluster), out var login) && login.Uid == cluster.Uid() ? login : null;
 
-    /// <param name="secret">Uid of the operator's own Secret, as it was then.</param>
     public void Keep(StoreCluster cluster, string token, LoginUser user, string? secret) =>
         logins[ObjectKey.Of(cluster)] = new Login(cluster.Uid(), token, user, secret);
 

@@ -35,20 +35,12 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
     void AddMembership(ObjectGauges<StoreCluster> gauges)
     {
         // The ID is empty until the cluster has served, which alerts check. During a restore it is the former ID.
+        static string IdOf(StoreClusterStatus? status) => status?.ClusterId ?? status?.FormerClusterId ?? "";
         gauges.Add(
             "cluster_info",
             "1, with the lowest running version and the cluster ID",
             ["version", "cluster_id"],
-            cluster =>
-                [
-                    (
-                        1,
-                        [
-                            cluster.Status?.Version ?? "",
-                            cluster.Status?.ClusterId ?? cluster.Status?.FormerClusterId ?? "",
-                        ]
-                    ),
-                ]
+            cluster => [(1, [cluster.Status?.Version ?? "", IdOf(cluster.Status)])]
         );
         gauges.Add("cluster_desired_members", "Desired voting members", cluster => cluster.Spec.Replicas);
         gauges.Add("cluster_ready_members", "Ready voting members", cluster => cluster.Status?.ReadyReplicas ?? 0);

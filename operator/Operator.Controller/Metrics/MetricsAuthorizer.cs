@@ -33,16 +33,7 @@ sealed class MetricsAuthorizer(KubeApi api, TimeProvider time)
         var key = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
         if (known.TryGetValue(key, out var before) && time.GetElapsedTime(before.At) < Holds)
             return before.May ? HttpStatusCode.OK : HttpStatusCode.Forbidden;
-        var review = await QueryAsync(
-            new V1TokenReview
-            {
-                ApiVersion = "authentication.k8s.io/v1",
-                Kind = "TokenReview",
-                Metadata = new V1ObjectMeta(),
-                Spec = new V1TokenReviewSpec { Token = token },
-            },
-            cancellation
-        );
+        var review = await QueryAsync(new V1TokenReview { Spec = new() { Token = token } }, cancellation);
         if (review is null)
             return HttpStatusCode.ServiceUnavailable;
         if (review.Status is not { Authenticated: true, User: { } user })
@@ -50,9 +41,6 @@ sealed class MetricsAuthorizer(KubeApi api, TimeProvider time)
         var access = await QueryAsync(
             new V1SubjectAccessReview
             {
-                ApiVersion = "authorization.k8s.io/v1",
-                Kind = "SubjectAccessReview",
-                Metadata = new V1ObjectMeta(),
                 Spec = new V1SubjectAccessReviewSpec
                 {
                     User = user.Username,
@@ -78,7 +66,7 @@ sealed class MetricsAuthorizer(KubeApi api, TimeProvider time)
     {
         try
         {
-            return (await api.CreateAsync(question, cancellation)).Value;
+            return (await api.CreateAsync(question.Initialize(), cancellation)).Value;
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {

@@ -21,16 +21,10 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
         if (!cluster.Spec.WantsAuth && cluster.Status?.Auth is null)
             return null;
         var (root, password) = await ReadRootAsync(view, cancellation);
-        return new AuthSecrets(
-            root,
-            password,
-            await ReadLoginAsync(view, SystemUser.Operator, cancellation),
-            // It is made after the note in status.
-            cluster.Status?.Auth
-                is null
-                ? new LoginSecret(null, null, null)
-                : await ReadLoginAsync(view, SystemUser.Agents, cancellation)
-        );
+        var own = await ReadLoginAsync(view, SystemUser.Operator, cancellation);
+        // It is made after the note in status.
+        var agents = cluster.Status?.Auth is null ? null : await ReadLoginAsync(view, SystemUser.Agents, cancellation);
+        return new AuthSecrets(root, password, own, agents ?? new LoginSecret(null, null, null));
     }
 
     async Task<LoginSecret> ReadLoginAsync(ClusterView view, SystemUser login, CancellationToken cancellation)
@@ -62,18 +56,15 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
         tokens.Forget(ObjectKey.Of(cluster));
         if (tokens.WereRefused(cluster, secrets))
             return null;
-        var (tried, wrong) = (0, 0);
-        foreach (
-            var (user, name, password) in new[]
-            {
-                (LoginUser.Operator, SystemUser.Operator.User, secrets.Operator.Password),
-                (LoginUser.Root, UserClient.Root, secrets.RootPassword),
-            }
-        )
+        (LoginUser, string, string?)[] logins =
+        [
+            (LoginUser.Operator, SystemUser.Operator.User, secrets.Operator.Password),
+            (LoginUser.Root, UserClient.Root, secrets.RootPassword),
+        ];
+        foreach (var (user, name, password) in logins)
         {
             if (password is null)
                 continue;
-            tried++;
             var refusals = 0;
             foreach (var address in addresses)
             {
@@ -92,11 +83,9 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
 
             if (refusals == 0 || 2 * refusals < addresses.Count)
                 return null;
-            wrong++;
         }
 
-        if (wrong == tried)
-            tokens.Refuse(cluster, secrets);
+        tokens.Refuse(cluster, secrets);
         return null;
     }
 
@@ -110,16 +99,9 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
     )
     {
         var cluster = view.Cluster;
-        var responses = await Task.WhenAll(
-            asked.Select(async member =>
-                (member.Name, IsOn: await members.Users(member.Address, null, cancellation).IsEnabledAsync())
-            )
-        );
         var auth = AuthObservation.Of(
             view,
-            responses
-                .Where(response => response.IsOn is not null)
-                .ToDictionary(response => response.Name, response => response.IsOn == true)
+            await QueryAllAsync(asked, null, users => users.IsEnabledAsync(), cancellation)
         );
         // Who says otherwise than most is told no password.
         var believed = asked.Where(member => auth.Agrees(member.Name)).ToList();
@@ -143,7 +125,7 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
                 login is not null
                 && addresses is [var first, ..]
                 && MemberAuth.ClientUser(cluster) is { } client
-                && (await members.Users(first, login.Value.Token, cancellation).RolesAsync(client))?.Contains(
+                && (await members.Users(first, login.Token, cancellation).RolesAsync(client))?.Contains(
                     SystemUser.ReadWriteRole
                 ) == false,
             Agents = await ViewAgentsAsync(cluster, secrets.Agents, isOn ? believed : [], cancellation),
@@ -166,27 +148,27 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
             || access.Wanted == cluster.Status?.Auth?.AgentLogin
         )
             return access;
-        var responses = await Task.WhenAll(
-            asked.Select(async member =>
-                (member.Name, Knows: await members.Users(member.Address, token, cancellation).KnowsBackupRoleAsync())
-            )
-        );
-        if (responses.All(response => response.Knows is null))
+        var knows = await QueryAllAsync(asked, token, users => users.KnowsBackupRoleAsync(), cancellation);
+        if (knows.Count == 0)
             return access;
-        var without = responses
-            .Where(response => response.Knows == false)
-            .Select(response => response.Name)
-            .Order()
-            .ToList();
-        return without.Count > 0
-            ? access with
-            {
-                WithoutRole = without,
-            }
-            : access with
-            {
-                Given = await TryAgentsAsync([.. asked.Select(member => member.Address)], password, cancellation),
-            };
+        if (knows.ContainsValue(false))
+            return access with { WithoutRole = [.. knows.Keys.Where(member => !knows[member]).Order()] };
+        var given = await TryAgentsAsync([.. asked.Select(member => member.Address)], password, cancellation);
+        return access with { Given = given };
+    }
+
+    /// <summary>Omits the members that do not respond.</summary>
+    async Task<Dictionary<MemberName, bool>> QueryAllAsync(
+        IReadOnlyList<(MemberName Name, MemberEndpoint Address)> asked,
+        string? token,
+        Func<UserClient, Task<bool?>> query,
+        CancellationToken cancellation
+    )
+    {
+        var responses = await Task.WhenAll(
+            asked.Select(async one => (one.Name, Value: await query(members.Users(one.Address, token, cancellation))))
+        );
+        return responses.Where(one => one.Value is not null).ToDictionary(one => one.Name, one => one.Value == true);
     }
 
     async Task<bool?> TryAgentsAsync(

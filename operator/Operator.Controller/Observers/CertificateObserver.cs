@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using k8s;
 using k8s.Models;
 using Operator.Api;
 using Operator.Controller.KubernetesApi;
@@ -29,26 +28,20 @@ sealed class CertificateObserver(KubeApi api)
         var key = ObjectKey.Of(view.Cluster);
         var version = view.Cluster.Metadata.ResourceVersion;
         if (
-            !current.TryGetValue(key, out var listed)
-            || listed.Version != version
-            || view.ObservedAt - listed.ListedAt >= IdleInterval
+            current.TryGetValue(key, out var listed)
+            && listed.Version == version
+            && view.ObservedAt - listed.ListedAt < IdleInterval
         )
-        {
-            current.TryRemove(key, out _);
-            view = await ListAsync(view, cancellation);
-            // Other issuers' Secrets change without the operator, and it may be waiting for that.
-            if (
-                view.Tls is { SecretsError: null, ExternalSecrets.Count: 0 }
-                && TlsSides.All.All(side => view.Spec.Issuer(side).IsSelfSigned)
-            )
-                current[key] = (version, view.ObservedAt);
-            return view;
-        }
-
-        return view with
-        {
-            Secrets = last[key],
-        };
+            return view with { Secrets = last[key] };
+        Invalidate(key);
+        view = await ListAsync(view, cancellation);
+        // Other issuers' Secrets change without the operator, and it may be waiting for that.
+        if (
+            view.Tls is { SecretsError: null, ExternalSecrets.Count: 0 }
+            && TlsSides.All.All(side => view.Spec.Issuer(side).IsSelfSigned)
+        )
+            current[key] = (version, view.ObservedAt);
+        return view;
     }
 
     /// <summary>The next reconcile lists the Secrets again.</summary>
@@ -90,17 +83,11 @@ sealed class CertificateObserver(KubeApi api)
         }
 
         var known = Known(ObjectKey.Of(view.Cluster), read);
-        return await AddManagedAsync(
-            (view with { Secrets = [.. known.Where(IsOurs)] }).With(
-                view.Tls with
-                {
-                    ExternalSecrets = known
-                        .Where(secret => !IsOurs(secret))
-                        .ToDictionary(secret => secret.Metadata.Name, StringComparer.Ordinal),
-                }
-            ),
-            cancellation
-        );
+        var external = known
+            .Where(secret => !IsOurs(secret))
+            .ToDictionary(secret => secret.Name(), StringComparer.Ordinal);
+        view = view with { Secrets = [.. known.Where(IsOurs)] };
+        return await AddManagedAsync(view.With(view.Tls with { ExternalSecrets = external }), cancellation);
     }
 
     /// <summary>A lack of rights lasts, and so does a Secret that is too large, or too many of them. After anything
@@ -124,12 +111,7 @@ sealed class CertificateObserver(KubeApi api)
     {
         if (TlsSides.All.All(side => view.Spec.Issuer(side).CertManager is null))
             return view;
-        var response = await api.ListAsync<ManagedCertificate>(
-            view.Namespace,
-            $"{Labels.ManagedByOperator},{Labels.Cluster}={view.Name}",
-            fields: null,
-            cancellation
-        );
+        var response = await api.ListManagedAsync<ManagedCertificate>(ObjectKey.Of(view.Cluster), cancellation);
         return response.Error is { } error
             ? view.With(view.Tls with { CertificatesError = Refused(error) })
             : view.With(view.Tls with { Certificates = response.Value!.Items });
@@ -165,6 +147,5 @@ sealed class CertificateObserver(KubeApi api)
         return known;
     }
 
-    static bool IsOurs(IKubernetesObject<V1ObjectMeta> item) =>
-        item.Metadata.Labels is { } labels && labels.TryGetValue(Labels.ManagedBy, out var by) && by == Labels.Operator;
+    static bool IsOurs(V1Secret secret) => secret.GetLabel(Labels.ManagedBy) == Labels.Operator;
 }

@@ -43,11 +43,8 @@ sealed class Observer(
             ? await ClaimsNowAsync(key, cancellation)
             : (caches.Claims.OwnedBy(key), await UnlabelledClaimsAsync(cluster, cancellation));
         var approved = caches
-            .Restores.All.Where(restore =>
-                restore.Status is { Phase: StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining }
-                && restore.Spec.Cluster == key.Name
-                && restore.Metadata.NamespaceProperty == key.Namespace
-            )
+            .RestoresOf(key)
+            .Where(restore => restore.Status is { Phase: StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining })
             .OrderByDescending(restore => restore.Status!.EpochAfter)
             .ThenBy(restore => restore.Metadata.Name, StringComparer.Ordinal)
             .FirstOrDefault();
@@ -56,7 +53,7 @@ sealed class Observer(
             {
                 Cluster = cluster,
                 Features = Planner.Features,
-                ObservedAt = Seconds(time.GetUtcNow().UtcDateTime),
+                ObservedAt = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds()),
                 DefaultImage = defaultImage,
                 StatefulSets = caches.StatefulSets.OwnedBy(key),
                 Revisions = caches.Revisions.OwnedBy(key),
@@ -111,15 +108,10 @@ sealed class Observer(
                     ? await ReadRememberedAsync(cluster, responses, cancellation)
                     : [],
             Dissenting = dissenting,
-        };
-        heard = heard with
-        {
             WarningEvents = await warnings.OfAsync(view, cancellation),
             VolumeNodes = await homes.OfAsync(view, cancellation),
         };
-        var responding = voters
-            .Concat(responses.Where(response => response.Refusal is not null))
-            .Select(response => (response.Name, response.Address));
+        var responding = Responding(responses).Select(response => (response.Name, response.Address));
         var current = pods.Where(pod => !view.IsRetired(MemberName.OfPod(key.Name, pod.Metadata.Name)));
         return heard
             .With(
@@ -143,20 +135,20 @@ sealed class Observer(
         const int labelMax = 63;
         if (key.Name.Length > labelMax)
             return ([], []);
-        Task<ApiResult<Listing<V1PersistentVolumeClaim>>> ListAsync(string? labels) =>
-            api.ListAsync<V1PersistentVolumeClaim>(key.Namespace, labels, fields: null, cancellation);
-        var response = await ListAsync(labels: null);
+        var response = await api.ListAsync<V1PersistentVolumeClaim>(
+            key.Namespace,
+            labels: null,
+            fields: null,
+            cancellation
+        );
         // A namespace may have more of them than one pass reads.
         if (response.Value is null)
-            response = await ListAsync($"{Labels.ManagedByOperator},{Labels.Cluster}={key.Name}");
+            response = await api.ListManagedAsync<V1PersistentVolumeClaim>(key, cancellation);
         var claims = response.Value?.Items ?? throw new HttpRequestException($"{response.Error}");
+        var labelled = claims.ToLookup(claim => Labels.AreOn(claim.Metadata, key.Name));
         return (
-            [.. claims.Where(claim => Labels.AreOn(claim.Metadata, key.Name))],
-            [
-                .. claims.Where(claim =>
-                    !Labels.AreOn(claim.Metadata, key.Name) && ReservedNames.Contains(key.Name, claim.Metadata.Name)
-                ),
-            ]
+            [.. labelled[true]],
+            [.. labelled[false].Where(claim => ReservedNames.Contains(key.Name, claim.Name()))]
         );
     }
 
@@ -252,37 +244,26 @@ sealed class Observer(
     )
     {
         var token = authentication.TokenOf(cluster);
-        var responses = await Task.WhenAll(
-            reachable.Select(member => QueryAsync(member.Name, member.Address, token, cancellation))
-        );
+        var responses = await Task.WhenAll(reachable.Select(member => QueryAsync(member.Name, member.Address, token)));
         if (secrets is null || responses.All(response => response.Refusal is null))
             return responses;
-        // Those that answered first: among those that refuse may be a learner, which takes no logins.
-        var addresses = Able(responses)
-            .Concat(responses.Where(response => response.Refusal is not null))
-            .Select(response => response.Address)
-            .ToList();
+        var addresses = Responding(responses).Select(response => response.Address).ToList();
         if (await authentication.LogInAsync(cluster, secrets, addresses, cancellation) is not { } fresh)
             return responses;
         return await Task.WhenAll(
-            responses.Select(response =>
-                response.Refusal is null
-                    ? Task.FromResult(response)
-                    : QueryAsync(response.Name, response.Address, fresh, cancellation)
-            )
+            responses.Select(async one => one.Refusal is null ? one : await QueryAsync(one.Name, one.Address, fresh))
         );
+
+        async Task<MemberResponse> QueryAsync(MemberName name, MemberEndpoint address, string? login)
+        {
+            var (report, refusal) = await members.ReportAsync(address, login, cancellation);
+            return new MemberResponse(name, address, report, refusal);
+        }
     }
 
-    async Task<MemberResponse> QueryAsync(
-        MemberName name,
-        MemberEndpoint address,
-        string? token,
-        CancellationToken cancellation
-    )
-    {
-        var (report, refusal) = await members.ReportAsync(address, token, cancellation);
-        return new MemberResponse(name, address, report, refusal);
-    }
+    /// <summary>Those that reject the operator come last: one may be a learner, which takes no logins.</summary>
+    static IEnumerable<MemberResponse> Responding(IReadOnlyList<MemberResponse> responses) =>
+        Able(responses).Concat(responses.Where(response => response.Refusal is not null));
 
     /// <summary>Those who know a leader: voters first, and of them the leader.</summary>
     static List<MemberResponse> Able(IReadOnlyList<MemberResponse> responses) =>
@@ -301,20 +282,10 @@ sealed class Observer(
         CancellationToken cancellation
     )
     {
-        var token = authentication.TokenOf(cluster);
         var lists = await Task.WhenAll(
             able.Where(voter => voter.Report is { Learner: false })
                 .Select(async voter =>
-                    (
-                        voter.Name,
-                        List: await members.ListAsync(
-                            voter.Address,
-                            token,
-                            cluster.Metadata.Name,
-                            linearizable: true,
-                            cancellation
-                        )
-                    )
+                    (voter.Name, List: await ListAsync(cluster, voter, linearizable: true, cancellation))
                 )
         );
         var agreed = lists
@@ -329,6 +300,13 @@ sealed class Observer(
         );
     }
 
+    Task<MemberList?> ListAsync(
+        StoreCluster cluster,
+        MemberResponse from,
+        bool linearizable,
+        CancellationToken cancellation
+    ) => members.ListAsync(from.Address, authentication.TokenOf(cluster), cluster.Name(), linearizable, cancellation);
+
     /// <summary>By the one whose log goes furthest.</summary>
     async Task<IReadOnlyList<MemberName>> ReadRememberedAsync(
         StoreCluster cluster,
@@ -339,15 +317,7 @@ sealed class Observer(
         var best = responses
             .Where(response => response.Report is { Leader: 0, Learner: false, Rebuilding: false })
             .MaxBy(response => response.Report!.LogEnd);
-        var list = best is null
-            ? null
-            : await members.ListAsync(
-                best.Address,
-                authentication.TokenOf(cluster),
-                cluster.Metadata.Name,
-                linearizable: false,
-                cancellation
-            );
+        var list = best is null ? null : await ListAsync(cluster, best, linearizable: false, cancellation);
         return
         [
             .. (list?.Members ?? [])
@@ -356,6 +326,4 @@ sealed class Observer(
                 .OfType<MemberName>(),
         ];
     }
-
-    static DateTime Seconds(DateTime time) => new(time.Ticks - time.Ticks % TimeSpan.TicksPerSecond, DateTimeKind.Utc);
 }

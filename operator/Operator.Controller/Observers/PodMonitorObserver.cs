@@ -14,12 +14,7 @@ sealed class PodMonitorObserver(KubeApi api)
     {
         if (view.Spec.Monitoring.Mode != MonitoringSpec.PodMonitor && view.Status.Journal?.Monitored != true)
             return view;
-        var response = await api.ListAsync<PodMonitor>(
-            view.Namespace,
-            $"{Labels.ManagedByOperator},{Labels.Cluster}={view.Name}",
-            fields: null,
-            cancellation
-        );
+        var response = await api.ListManagedAsync<PodMonitor>(ObjectKey.Of(view.Cluster), cancellation);
         // One that has lost its owner gets it back when it is applied.
         var own = response.Value?.Items.FirstOrDefault(item =>
             item.Metadata.Name == Names.Monitor(view.Name) && (view.Owns(item) || RetainedData.IsOrphan(view, item))

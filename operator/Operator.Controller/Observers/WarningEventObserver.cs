@@ -22,7 +22,7 @@ sealed class WarningEventObserver(KubeApi api)
         // After a restart, waiting before the first query would drop the cause from status and clear Stalled.
         var isResuming =
             before is null && view.Status.Members?.Any(one => one.State == nameof(MemberState.Failed)) == true;
-        foreach (var uid in Subjects(view))
+        foreach (var uid in Subjects(view).OfType<string>())
         {
             var set = view.StatefulSets.FirstOrDefault(set => set.Metadata.Uid == uid)?.Metadata;
             // With another template it waits anew.
@@ -47,19 +47,13 @@ sealed class WarningEventObserver(KubeApi api)
 
     public void Forget(ObjectKey cluster) => waits.TryRemove(cluster, out _);
 
-    static IEnumerable<string> Subjects(ClusterView view) =>
-        view
-            .StatefulSets.Select(set => (Set: set, Name: MemberName.Parse(view.Name, set.Metadata.Name)))
-            .Where(member => member.Name is not null)
-            .Select(member =>
-                WarningEvent.Subject(
-                    member.Name!.Value,
-                    member.Set,
-                    view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Name.Value.Pod),
-                    view.Claims.FirstOrDefault(claim => claim.Metadata.Name == member.Name.Value.Claim)
-                )
-            )
-            .OfType<string>();
+    static IEnumerable<string?> Subjects(ClusterView view) =>
+        from set in view.StatefulSets
+        let member = MemberName.Parse(view.Name, set.Name())
+        where member is not null
+        let pod = view.Pods.FirstOrDefault(pod => pod.Name() == member!.Value.Pod)
+        let claim = view.Claims.FirstOrDefault(claim => claim.Name() == member!.Value.Claim)
+        select WarningEvent.Subject(member!.Value, set, pod, claim);
 
     /// <param name="set">The name of a StatefulSet that has the uid: what was said before it was changed is past. Null
     /// for all else, which is made anew instead.</param>

@@ -95,16 +95,14 @@ sealed class WorkQueue : IDisposable
     public async ValueTask<ObjectKey> TakeAsync(CancellationToken cancellation)
     {
         await count.WaitAsync(cancellation);
-        ObjectKey key;
         lock (gate)
         {
-            key = ready.Take();
+            var key = ready.Take();
             queuedAt.Remove(key, out var since);
             OperatorMetrics.QueueTime.Record(time.GetElapsedTime(since), labels);
             working[key] = time.GetTimestamp();
+            return key;
         }
-
-        return key;
     }
 
     public void Done(ObjectKey key)

@@ -23,6 +23,7 @@ sealed partial class OperatorService(
     ILogger<OperatorService> log
 ) : BackgroundService
 {
+    readonly TimeProvider time = TimeProvider.System;
     volatile Caches? caches;
     volatile WatchHealth? health;
 
@@ -59,7 +60,6 @@ sealed partial class OperatorService(
         // Also when a watch has ended: then nothing here may go on.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
         var stopping = ending.Token;
-        var time = TimeProvider.System;
         var api = KubeApi.Connect(KubernetesClientConfiguration.BuildDefaultConfig());
         using var queues = new WorkQueues(time);
         var caches = this.caches = new Caches(api, options.WatchNamespaces, queues, time, log, options.NetworkPolicies);
@@ -82,16 +82,10 @@ sealed partial class OperatorService(
         {
             await caches.Synced.WaitAsync(stopping);
             LogSynced();
-            var parts = new Parts(api, caches, queues, events, metrics, time);
-            Task Lead(Fence fence) => LeadAsync(parts, fence);
+            Task Lead(Fence fence) => LeadAsync(api, caches, queues, events, metrics, fence);
+            var lease = new ObjectKey(options.LeaseNamespace, options.LeaseName);
             if (options.LeaderElect)
-                return await new LeaderElector(
-                    api,
-                    new ObjectKey(options.LeaseNamespace, options.LeaseName),
-                    options.Identity,
-                    time,
-                    log
-                ).RunAsync(Lead, stopping);
+                return await new LeaderElector(api, lease, options.Identity, time, log).RunAsync(Lead, stopping);
             using var open = Fence.Open(time, stopping);
             await Lead(open);
             return false;
@@ -115,19 +109,15 @@ sealed partial class OperatorService(
         }
     }
 
-    /// <summary>What is there before this process leads, and goes on after it.</summary>
-    sealed record Parts(
-        KubeApi Api,
-        Caches Caches,
-        WorkQueues Queues,
-        EventRecorder Events,
-        ClusterMetrics Metrics,
-        TimeProvider Time
-    );
-
-    async Task LeadAsync(Parts parts, Fence fence)
+    async Task LeadAsync(
+        KubeApi api,
+        Caches caches,
+        WorkQueues queues,
+        EventRecorder events,
+        ClusterMetrics metrics,
+        Fence fence
+    )
     {
-        var (api, caches, queues, events, metrics, time) = parts;
         using var members = new MemberClient(time, MemberConnection.Open);
         var tokens = new LoginTokens(time);
         var statuses = new StatusClient(api, caches, fence);

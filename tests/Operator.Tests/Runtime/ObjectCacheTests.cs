@@ -41,7 +41,7 @@ public sealed class ObjectCacheTests
         store.Remove(Pod("b", 14));
         Assert.False(store.Upsert(Pod("b", 13)));
         store.Upsert(Pod("c", 15));
-        store.Replace([], "20", _ => true);
+        store.Replace([], "20");
         Assert.False(store.Upsert(Pod("c", 16)));
         Assert.True(store.Upsert(Pod("a", 21)));
         Assert.True(store.Upsert(Pod("a", 22)));
@@ -64,7 +64,7 @@ public sealed class ObjectCacheTests
     {
         store.Upsert(Pod("old", 5));
         store.Upsert(Pod("own-write", 30));
-        var gone = store.Replace([Pod("listed", 7)], "20", _ => true);
+        var gone = store.Replace([Pod("listed", 7)], "20");
         Assert.Equal(["old"], gone.Select(pod => pod.Metadata.Name));
         Assert.NotNull(Get("own-write"));
         Assert.NotNull(Get("listed"));
