@@ -42,30 +42,18 @@ public static class HistoryMethods
         RestoreHandler restores
     ) =>
         [
-            new Unary<BoundsRequest>("Bounds", status.BoundsAsync, AnyUser, Unmetered, "history/bounds")
+            new Unary<BoundsRequest>(status.BoundsAsync, AnyUser, Unmetered, "history/bounds")
             {
                 Flow = FlowClass.Exempt,
             },
-            new Unary<BackupsRequest>(
-                "Backups",
-                status.BackupsAsync,
-                AnyUser,
-                Unmetered | OnLearners,
-                "history/backups"
-            )
+            new Unary<BackupsRequest>(status.BackupsAsync, AnyUser, Unmetered | OnLearners, "history/backups")
             {
                 Flow = FlowClass.Exempt,
             },
-            Read<ChangesRequest>("Changes", changes.ChangesAsync, r => (r.Key, r.RangeEnd), "history/changes"),
-            Read<ContentRequest>("Content", ranges.ContentAsync, r => (r.Key, r.RangeEnd), "history/content"),
-            Read<DifferenceRequest>(
-                "Difference",
-                ranges.DifferenceAsync,
-                r => (r.Key, r.RangeEnd),
-                "history/difference"
-            ),
+            Read<ChangesRequest>(changes.ChangesAsync, r => (r.Key, r.RangeEnd), "history/changes"),
+            Read<ContentRequest>(ranges.ContentAsync, r => (r.Key, r.RangeEnd), "history/content"),
+            Read<DifferenceRequest>(ranges.DifferenceAsync, r => (r.Key, r.RangeEnd), "history/difference"),
             new ServerStream<RestoreRequest>(
-                "Restore",
                 (request, _, call) => restores.RestoreAsync(request, call),
                 Require<RestoreRequest>(AccessOf),
                 Unmetered,
@@ -78,7 +66,6 @@ public static class HistoryMethods
             },
             // The handler checks the keys that the revision has changed, which may be known only to backups.
             new ServerStream<RevertRequest>(
-                "Revert",
                 (request, _, call) => restores.RevertAsync(request, call),
                 Require(RequiredAccess.ReadAnyKey),
                 Unmetered,
@@ -95,16 +82,15 @@ public static class HistoryMethods
         var backsUp = Require(RequiredAccess.BackUp);
         return
         [
-            new ServerStream<CopyRequest>("Copy", backups.CopyAsync, backsUp, Traits),
-            new Unary<RoleRequest>("Role", BackupService.RoleAsync, AnyUser, Traits) { Flow = FlowClass.Exempt },
-            new Unary<ClusterRequest>("Cluster", backups.ClusterAsync, backsUp, Traits) { Flow = FlowClass.Exempt },
-            new Duplex<AgentResponse>("ServeQueries", backups.ServeQueriesAsync, backsUp, Traits),
+            new ServerStream<CopyRequest>(backups.CopyAsync, backsUp, Traits),
+            new Unary<RoleRequest>(BackupService.RoleAsync, AnyUser, Traits) { Flow = FlowClass.Exempt },
+            new Unary<ClusterRequest>(backups.ClusterAsync, backsUp, Traits) { Flow = FlowClass.Exempt },
+            new Duplex<AgentResponse>(backups.ServeQueriesAsync, backsUp, Traits),
         ];
     }
 
     /// <summary>A stream that requires permission to read the key range of its request.</summary>
     static ServerStream<TRequest> Read<TRequest>(
-        string name,
         Func<TRequest, RpcCall, Task> handler,
         Func<TRequest, (ByteString Key, ByteString End)> rangeOf,
         string route
@@ -112,7 +98,7 @@ public static class HistoryMethods
         where TRequest : class, IMessage, new()
     {
         var access = Require<TRequest>(request => RequiredAccess.Read(rangeOf(request).Key, rangeOf(request).End));
-        return new(name, (request, _, call) => handler(request, call), access, Unmetered, route)
+        return new((request, _, call) => handler(request, call), access, Unmetered, route)
         {
             Validate = request => RequireKey(rangeOf(request).Key),
         };

@@ -25,9 +25,9 @@ using AlarmAction = Store.Protocol.Etcdserverpb.AlarmRequest.Types.AlarmAction;
 namespace Store.Api.Methods;
 
 /// <summary>
-/// The method table of etcd's API. A row gives the kind and the request type, the method's name, its handler, the
-/// required permission, its <see cref="MethodTraits"/> and its gateway routes. <see cref="RpcMethod"/> describes the
-/// optional columns.
+/// The method table of etcd's API. A row gives the kind and the request type, which identify the method, its handler,
+/// the required permission, its <see cref="MethodTraits"/> and its gateway routes. <see cref="RpcMethod"/> describes
+/// the optional columns.
 /// </summary>
 public static class EtcdMethods
 {
@@ -46,23 +46,22 @@ public static class EtcdMethods
         var readsRange = Require<RangeRequest>(RequiredAccess.Of);
         return
         [
-            new Unary<RangeRequest>("Range", kv.RangeAsync, readsRange, Timed | Traced, "kv/range")
+            new Unary<RangeRequest>(kv.RangeAsync, readsRange, Timed | Traced, "kv/range")
             {
                 Validate = request => RequestValidation.CheckRange(request),
                 OnLearnersIf = request => request.Serializable,
                 SlowLogKey = RequestKey.OfFirstField,
             },
-            new ServerStream<RangeRequest>("RangeStream", ranges.RangeStreamAsync, readsRange, Traced)
+            new ServerStream<RangeRequest>(ranges.RangeStreamAsync, readsRange, Traced)
             {
                 Validate = request => RangeChunks.Check(request),
             },
-            new Unary<PutRequest>("Put", kv.PutAsync, Require<PutRequest>(RequiredAccess.Of), TimedWrite, "kv/put")
+            new Unary<PutRequest>(kv.PutAsync, Require<PutRequest>(RequiredAccess.Of), TimedWrite, "kv/put")
             {
                 Validate = request => RequestValidation.CheckPut(request),
                 SlowLogKey = RequestKey.OfFirstField,
             },
             new Unary<DeleteRangeRequest>(
-                "DeleteRange",
                 kv.DeleteRangeAsync,
                 Require<DeleteRangeRequest>(RequiredAccess.Of),
                 TimedWrite,
@@ -72,20 +71,14 @@ public static class EtcdMethods
                 Validate = request => RequestValidation.CheckDeleteRange(request),
                 SlowLogKey = RequestKey.OfFirstField,
             },
-            new Unary<TxnRequest>("Txn", kv.TxnAsync, Require<TxnRequest>(RequiredAccess.Of), TimedWrite, "kv/txn")
+            new Unary<TxnRequest>(kv.TxnAsync, Require<TxnRequest>(RequiredAccess.Of), TimedWrite, "kv/txn")
             {
                 BeforeDecoding = kv.LimitTxnParts,
                 Validate = kv.ValidateTxn,
                 OnLearnersIf = RequestValidation.IsSerializable,
                 SlowLogKey = RequestKey.OfTxn,
             },
-            new Unary<CompactionRequest>(
-                "Compact",
-                kv.CompactAsync,
-                Require(RequiredAccess.Compact),
-                TimedWrite,
-                "kv/compaction"
-            )
+            new Unary<CompactionRequest>(kv.CompactAsync, Require(RequiredAccess.Compact), TimedWrite, "kv/compaction")
             {
                 Subject = request => new(request) { Revision = request.Revision },
             },
@@ -94,13 +87,7 @@ public static class EtcdMethods
 
     public static RpcMethod[] Rows(WatchService watch) =>
         [
-            new Duplex<WatchRequest>(
-                "Watch",
-                watch.WatchAsync,
-                Require<WatchRequest>(WatchService.AccessOf),
-                Traced,
-                "watch"
-            )
+            new Duplex<WatchRequest>(watch.WatchAsync, Require<WatchRequest>(WatchService.AccessOf), Traced, "watch")
             {
                 Audit = AuditPolicy.EachRequest,
                 Subject = request =>
@@ -113,7 +100,6 @@ public static class EtcdMethods
     public static RpcMethod[] Rows(LeaseService leases) =>
         [
             new Unary<LeaseGrantRequest>(
-                "LeaseGrant",
                 leases.GrantAsync,
                 Require(RequiredAccess.GrantLease),
                 TimedWrite,
@@ -123,7 +109,6 @@ public static class EtcdMethods
                 Subject = request => new(request, RequiredAccess.WriteLease(new(request.ID))),
             },
             new Unary<LeaseRevokeRequest>(
-                "LeaseRevoke",
                 leases.RevokeAsync,
                 Require<LeaseRevokeRequest>(request => RequiredAccess.WriteLease(new(request.ID))),
                 TimedWrite,
@@ -131,14 +116,12 @@ public static class EtcdMethods
                 "kv/lease/revoke"
             ),
             new Duplex<LeaseKeepAliveRequest>(
-                "LeaseKeepAlive",
                 leases.KeepAliveAsync,
                 Require<LeaseKeepAliveRequest>(request => RequiredAccess.WriteLease(new(request.ID))),
                 Traced,
                 "lease/keepalive"
             ),
             new Unary<LeaseTimeToLiveRequest>(
-                "LeaseTimeToLive",
                 leases.TimeToLiveAsync,
                 Require<LeaseTimeToLiveRequest>(request =>
                     request.Keys ? RequiredAccess.ReadLeases([new(request.ID)]) : RequiredAccess.Authenticated
@@ -151,7 +134,6 @@ public static class EtcdMethods
                 Subject = request => new(request, RequiredAccess.ReadLeases([new(request.ID)])),
             },
             new Unary<LeaseLeasesRequest>(
-                "LeaseLeases",
                 leases.ListAsync,
                 Require(RequiredAccess.ReadEveryLease),
                 Traced,
@@ -162,45 +144,20 @@ public static class EtcdMethods
 
     public static RpcMethod[] Rows(ClusterService cluster) =>
         [
-            new Unary<MemberAddRequest>("MemberAdd", cluster.AddAsync, RootOnly, Writes, "cluster/member/add")
+            new Unary<MemberAddRequest>(cluster.AddAsync, RootOnly, Writes, "cluster/member/add")
             {
                 Validate = request =>
                     MemberUrls.AreValid(request.PeerURLs) ? StoreError.None : StoreError.MemberBadUrls,
             },
-            new Unary<MemberRemoveRequest>(
-                "MemberRemove",
-                cluster.RemoveAsync,
-                RootOnly,
-                Writes,
-                "cluster/member/remove"
-            ),
-            new Unary<MemberUpdateRequest>(
-                "MemberUpdate",
-                cluster.UpdateAsync,
-                RootOnly,
-                Writes,
-                "cluster/member/update"
-            ),
-            new Unary<MemberPromoteRequest>(
-                "MemberPromote",
-                cluster.PromoteAsync,
-                RootOnly,
-                Writes,
-                "cluster/member/promote"
-            ),
-            new Unary<MemberListRequest>(
-                "MemberList",
-                cluster.ListAsync,
-                AnyUser,
-                WhileRebuilding,
-                "cluster/member/list"
-            ),
+            new Unary<MemberRemoveRequest>(cluster.RemoveAsync, RootOnly, Writes, "cluster/member/remove"),
+            new Unary<MemberUpdateRequest>(cluster.UpdateAsync, RootOnly, Writes, "cluster/member/update"),
+            new Unary<MemberPromoteRequest>(cluster.PromoteAsync, RootOnly, Writes, "cluster/member/promote"),
+            new Unary<MemberListRequest>(cluster.ListAsync, AnyUser, WhileRebuilding, "cluster/member/list"),
         ];
 
     public static RpcMethod[] Rows(MaintenanceService member, SnapshotService snapshots) =>
         [
             new Unary<AlarmRequest>(
-                "Alarm",
                 member.AlarmAsync,
                 Require<AlarmRequest>(request =>
                     request.Action == AlarmAction.Get ? RequiredAccess.Authenticated : RequiredAccess.Administrative
@@ -208,37 +165,23 @@ public static class EtcdMethods
                 Writes | Timed,
                 "maintenance/alarm"
             ),
-            new Unary<StatusRequest>(
-                "Status",
-                member.StatusAsync,
-                AnyUser,
-                OnLearners | WhileRebuilding,
-                "maintenance/status"
-            ),
-            new Unary<DefragmentRequest>(
-                "Defragment",
-                member.DefragmentAsync,
-                RootOnly,
-                OnLearners,
-                "maintenance/defragment"
-            ),
-            new Unary<HashRequest>("Hash", member.HashAsync, RootOnly, None, "maintenance/hash"),
-            new Unary<HashKVRequest>("HashKV", member.HashKvAsync, RootOnly, None, "maintenance/hashkv"),
+            new Unary<StatusRequest>(member.StatusAsync, AnyUser, OnLearners | WhileRebuilding, "maintenance/status"),
+            new Unary<DefragmentRequest>(member.DefragmentAsync, RootOnly, OnLearners, "maintenance/defragment"),
+            new Unary<HashRequest>(member.HashAsync, RootOnly, None, "maintenance/hash"),
+            new Unary<HashKVRequest>(member.HashKvAsync, RootOnly, None, "maintenance/hashkv"),
             new ServerStream<SnapshotRequest>(
-                "Snapshot",
                 snapshots.SnapshotAsync,
                 Require(RequiredAccess.BackUp),
                 OnLearners,
                 "maintenance/snapshot"
             ),
             new Unary<MoveLeaderRequest>(
-                "MoveLeader",
                 member.MoveLeaderAsync,
                 RootOnly,
                 WhileRebuilding,
                 "maintenance/transfer-leadership"
             ),
-            new Unary<DowngradeRequest>("Downgrade", member.DowngradeAsync, RootOnly, Writes, "maintenance/downgrade"),
+            new Unary<DowngradeRequest>(member.DowngradeAsync, RootOnly, Writes, "maintenance/downgrade"),
         ];
 
     public static RpcMethod[] Rows(AuthService auth)
@@ -247,65 +190,33 @@ public static class EtcdMethods
             Write = Read | Writes;
         return
         [
-            new Unary<AuthenticateRequest>("Authenticate", auth.AuthenticateAsync, Public, Read, "auth/authenticate"),
-            new Unary<AuthStatusRequest>("AuthStatus", auth.StatusAsync, Public, Timed, "auth/status"),
-            new Unary<AuthEnableRequest>("AuthEnable", auth.EnableAsync, RootOnly, Write, "auth/enable"),
-            new Unary<AuthDisableRequest>("AuthDisable", auth.DisableAsync, RootOnly, Write, "auth/disable"),
-            new Unary<AuthUserAddRequest>("UserAdd", auth.AddUserAsync, RootOnly, Write, "auth/user/add"),
+            new Unary<AuthenticateRequest>(auth.AuthenticateAsync, Public, Read, "auth/authenticate"),
+            new Unary<AuthStatusRequest>(auth.StatusAsync, Public, Timed, "auth/status"),
+            new Unary<AuthEnableRequest>(auth.EnableAsync, RootOnly, Write, "auth/enable"),
+            new Unary<AuthDisableRequest>(auth.DisableAsync, RootOnly, Write, "auth/disable"),
+            new Unary<AuthUserAddRequest>(auth.AddUserAsync, RootOnly, Write, "auth/user/add"),
             new Unary<AuthUserGetRequest>(
-                "UserGet",
                 auth.GetUserAsync,
                 Require<AuthUserGetRequest>(request => RequiredAccess.ReadUser(request.Name)),
                 Read,
                 "auth/user/get"
             ),
-            new Unary<AuthUserListRequest>("UserList", auth.ListUsersAsync, RootOnly, Read, "auth/user/list"),
-            new Unary<AuthUserDeleteRequest>("UserDelete", auth.DeleteUserAsync, RootOnly, Write, "auth/user/delete"),
-            new Unary<AuthUserChangePasswordRequest>(
-                "UserChangePassword",
-                auth.ChangePasswordAsync,
-                RootOnly,
-                Write,
-                "auth/user/changepw"
-            ),
-            new Unary<AuthUserGrantRoleRequest>(
-                "UserGrantRole",
-                auth.GrantRoleAsync,
-                RootOnly,
-                Write,
-                "auth/user/grant"
-            ),
-            new Unary<AuthUserRevokeRoleRequest>(
-                "UserRevokeRole",
-                auth.RevokeRoleAsync,
-                RootOnly,
-                Write,
-                "auth/user/revoke"
-            ),
-            new Unary<AuthRoleAddRequest>("RoleAdd", auth.AddRoleAsync, RootOnly, Write, "auth/role/add"),
+            new Unary<AuthUserListRequest>(auth.ListUsersAsync, RootOnly, Read, "auth/user/list"),
+            new Unary<AuthUserDeleteRequest>(auth.DeleteUserAsync, RootOnly, Write, "auth/user/delete"),
+            new Unary<AuthUserChangePasswordRequest>(auth.ChangePasswordAsync, RootOnly, Write, "auth/user/changepw"),
+            new Unary<AuthUserGrantRoleRequest>(auth.GrantRoleAsync, RootOnly, Write, "auth/user/grant"),
+            new Unary<AuthUserRevokeRoleRequest>(auth.RevokeRoleAsync, RootOnly, Write, "auth/user/revoke"),
+            new Unary<AuthRoleAddRequest>(auth.AddRoleAsync, RootOnly, Write, "auth/role/add"),
             new Unary<AuthRoleGetRequest>(
-                "RoleGet",
                 auth.GetRoleAsync,
                 Require<AuthRoleGetRequest>(request => RequiredAccess.ReadRole(request.Role)),
                 Read,
                 "auth/role/get"
             ),
-            new Unary<AuthRoleListRequest>("RoleList", auth.ListRolesAsync, RootOnly, Read, "auth/role/list"),
-            new Unary<AuthRoleDeleteRequest>("RoleDelete", auth.DeleteRoleAsync, RootOnly, Write, "auth/role/delete"),
-            new Unary<AuthRoleGrantPermissionRequest>(
-                "RoleGrantPermission",
-                auth.GrantPermissionAsync,
-                RootOnly,
-                Write,
-                "auth/role/grant"
-            ),
-            new Unary<AuthRoleRevokePermissionRequest>(
-                "RoleRevokePermission",
-                auth.RevokePermissionAsync,
-                RootOnly,
-                Write,
-                "auth/role/revoke"
-            ),
+            new Unary<AuthRoleListRequest>(auth.ListRolesAsync, RootOnly, Read, "auth/role/list"),
+            new Unary<AuthRoleDeleteRequest>(auth.DeleteRoleAsync, RootOnly, Write, "auth/role/delete"),
+            new Unary<AuthRoleGrantPermissionRequest>(auth.GrantPermissionAsync, RootOnly, Write, "auth/role/grant"),
+            new Unary<AuthRoleRevokePermissionRequest>(auth.RevokePermissionAsync, RootOnly, Write, "auth/role/revoke"),
         ];
     }
 
@@ -319,41 +230,35 @@ public static class EtcdMethods
         );
         return
         [
-            new Unary<LockRequest>("Lock", locks.LockAsync, AnyUser, Write, "lock/lock")
+            new Unary<LockRequest>(locks.LockAsync, AnyUser, Write, "lock/lock")
             {
                 Flow = FlowClass.LongRunning,
                 Subject = request => Written(request, request.Name),
             },
-            new Unary<UnlockRequest>("Unlock", locks.UnlockAsync, AnyUser, Write, "lock/unlock")
+            new Unary<UnlockRequest>(locks.UnlockAsync, AnyUser, Write, "lock/unlock")
             {
                 Subject = request => Written(request, request.Key),
             },
-            new Unary<CampaignRequest>("Campaign", elections.CampaignAsync, AnyUser, Write, "election/campaign")
+            new Unary<CampaignRequest>(elections.CampaignAsync, AnyUser, Write, "election/campaign")
             {
                 Flow = FlowClass.LongRunning,
                 Subject = request => Written(request, request.Name),
             },
-            new Unary<ProclaimRequest>("Proclaim", elections.ProclaimAsync, AnyUser, Write, "election/proclaim")
+            new Unary<ProclaimRequest>(elections.ProclaimAsync, AnyUser, Write, "election/proclaim")
             {
                 Validate = request => ElectionService.RequireLeader(request.Leader),
                 Subject = request => Written(request, request.Leader?.Key),
             },
-            new Unary<ResignRequest>("Resign", elections.ResignAsync, AnyUser, Write, "election/resign")
+            new Unary<ResignRequest>(elections.ResignAsync, AnyUser, Write, "election/resign")
             {
                 Validate = request => ElectionService.RequireLeader(request.Leader),
                 Subject = request => Written(request, request.Leader?.Key),
             },
-            new Unary<LeaderRequest>("Leader", elections.LeaderAsync, AnyUser, UntypedErrors, "election/leader")
+            new Unary<LeaderRequest>(elections.LeaderAsync, AnyUser, UntypedErrors, "election/leader")
             {
                 Subject = ReadName,
             },
-            new ServerStream<LeaderRequest>(
-                "Observe",
-                observers.ObserveAsync,
-                readsQueue,
-                UntypedErrors,
-                "election/observe"
-            )
+            new ServerStream<LeaderRequest>(observers.ObserveAsync, readsQueue, UntypedErrors, "election/observe")
             {
                 Subject = ReadName,
             },
@@ -377,23 +282,21 @@ public static class EtcdMethods
         var (v1, v1Alpha) = (new ReflectionV1ServiceImpl(described), new ReflectionServiceImpl(described));
         return
         [
-            new Unary<HealthCheckRequest>("Check", health.CheckAsync, Public, Standard | WhileRebuilding)
+            new Unary<HealthCheckRequest>(health.CheckAsync, Public, Standard | WhileRebuilding)
             {
                 Flow = FlowClass.Exempt,
                 Audit = AuditPolicy.None,
             },
-            new ServerStream<HealthCheckRequest>("Watch", health.WatchAsync, Public, Standard | WhileRebuilding)
+            new ServerStream<HealthCheckRequest>(health.WatchAsync, Public, Standard | WhileRebuilding)
             {
                 Audit = AuditPolicy.None,
             },
             new Duplex<Grpc.Reflection.V1.ServerReflectionRequest>(
-                "ServerReflectionInfo",
                 (requests, responses, call) => v1.ServerReflectionInfo(requests, responses, call.Stream!.Context),
                 Public,
                 Standard
             ),
             new Duplex<Grpc.Reflection.V1Alpha.ServerReflectionRequest>(
-                "ServerReflectionInfo",
                 (requests, responses, call) => v1Alpha.ServerReflectionInfo(requests, responses, call.Stream!.Context),
                 Public,
                 Standard

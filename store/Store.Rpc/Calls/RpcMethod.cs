@@ -12,10 +12,9 @@ namespace Store.Rpc.Calls;
 /// <summary>One row of the <see cref="MethodTable"/>: everything that the pipeline knows about an RPC.</summary>
 public abstract class RpcMethod
 {
-    /// <param name="name">The method's name in the .proto file that declares the request type.</param>
+    /// <param name="request">With the type, it identifies the method in the .proto file that declares it.</param>
     /// <param name="routes">The method's paths in the JSON gateway, below /v3/.</param>
     protected RpcMethod(
-        string name,
         MessageDescriptor request,
         MethodType type,
         AccessRule access,
@@ -25,13 +24,10 @@ public abstract class RpcMethod
     {
         Descriptor = request
             .File.Services.SelectMany(service => service.Methods)
-            .SingleOrDefault(method => method.Name == name && method.InputType == request && TypeOf(method) == type)
-            ?? throw new ArgumentException(
-                $"{request.File.Name} has no {type} method {name}({request.Name})",
-                nameof(name)
-            );
+            .SingleOrDefault(method => method.InputType == request && TypeOf(method) == type)
+            ?? throw new ArgumentException($"no {type} method takes {request.FullName}", nameof(request));
         (Type, Access, Traits, Routes) = (type, access, traits, routes);
-        Path = $"/{Descriptor.Service.FullName}/{name}";
+        Path = $"/{Descriptor.Service.FullName}/{Descriptor.Name}";
         Flow = type == MethodType.Unary ? FlowClass.Limited : FlowClass.LongRunning;
         // Retained unknown fields would take up to 65 times their encoded length.
         Parser = request.Parser.WithDiscardUnknownFields(true);
@@ -99,12 +95,11 @@ public abstract class RpcMethod
 
 /// <summary>The columns that depend on the request.</summary>
 public abstract class RpcMethod<TRequest>(
-    string name,
     MethodType type,
     AccessRule access,
     MethodTraits traits,
     ImmutableArray<string> routes
-) : RpcMethod(name, new TRequest().Descriptor, type, access, traits, routes)
+) : RpcMethod(new TRequest().Descriptor, type, access, traits, routes)
     where TRequest : class, IMessage, new()
 {
     /// <summary>Rejects a malformed request. As in etcd, this happens before authentication.</summary>
@@ -128,12 +123,11 @@ public abstract class RpcMethod<TRequest>(
 }
 
 public sealed class Unary<TRequest>(
-    string name,
     Func<TRequest, RpcCall, ValueTask<RpcResult>> handler,
     AccessRule access,
     MethodTraits traits,
     params ImmutableArray<string> routes
-) : RpcMethod<TRequest>(name, MethodType.Unary, access, traits, routes)
+) : RpcMethod<TRequest>(MethodType.Unary, access, traits, routes)
     where TRequest : class, IMessage, new()
 {
     public override ValueTask<RpcResult> InvokeAsync(RpcCall call) => handler((TRequest)call.Request!, call);
@@ -142,12 +136,11 @@ public sealed class Unary<TRequest>(
 /// <summary>A method with one request and many responses. Its handler fails with an <see
 /// cref="RpcException"/>.</summary>
 public sealed class ServerStream<TRequest>(
-    string name,
     Func<TRequest, IServerStreamWriter<IMessage>, RpcCall, Task> handler,
     AccessRule access,
     MethodTraits traits,
     params ImmutableArray<string> routes
-) : RpcMethod<TRequest>(name, MethodType.ServerStreaming, access, traits, routes)
+) : RpcMethod<TRequest>(MethodType.ServerStreaming, access, traits, routes)
     where TRequest : class, IMessage, new()
 {
     public override async ValueTask<RpcResult> InvokeAsync(RpcCall call)
@@ -159,12 +152,11 @@ public sealed class ServerStream<TRequest>(
 
 /// <summary>A method with many requests and responses. Its handler fails with an <see cref="RpcException"/>.</summary>
 public sealed class Duplex<TRequest>(
-    string name,
     Func<RequestStream<TRequest>, IServerStreamWriter<IMessage>, RpcCall, Task> handler,
     AccessRule access,
     MethodTraits traits,
     params ImmutableArray<string> routes
-) : RpcMethod<TRequest>(name, MethodType.DuplexStreaming, access, traits, routes)
+) : RpcMethod<TRequest>(MethodType.DuplexStreaming, access, traits, routes)
     where TRequest : class, IMessage, new()
 {
     public override async ValueTask<RpcResult> InvokeAsync(RpcCall call)
