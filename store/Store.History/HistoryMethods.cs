@@ -31,7 +31,7 @@ public static class HistoryMethods
         return
         [
             .. Rows(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
-            .. Rows(new BackupService(node, identity, agents, flow, TimeProvider.System)),
+            .. Rows(new BackupService(node, identity, flow, TimeProvider.System), agents),
         ];
     }
 
@@ -54,7 +54,7 @@ public static class HistoryMethods
             Read<ContentRequest>(ranges.ContentAsync, r => (r.Key, r.RangeEnd), "history/content"),
             Read<DifferenceRequest>(ranges.DifferenceAsync, r => (r.Key, r.RangeEnd), "history/difference"),
             new ServerStream<RestoreRequest>(
-                (request, _, call) => restores.RestoreAsync(request, call),
+                restores.RestoreAsync,
                 Require<RestoreRequest>(AccessOf),
                 Unmetered,
                 "history/restore"
@@ -66,7 +66,7 @@ public static class HistoryMethods
             },
             // The handler checks the keys that the revision has changed, which may be known only to backups.
             new ServerStream<RevertRequest>(
-                (request, _, call) => restores.RevertAsync(request, call),
+                restores.RevertAsync,
                 Require(RequiredAccess.ReadAnyKey),
                 Unmetered,
                 "history/revert"
@@ -76,7 +76,7 @@ public static class HistoryMethods
             },
         ];
 
-    public static RpcMethod[] Rows(BackupService backups)
+    public static RpcMethod[] Rows(BackupService backups, AgentPool agents)
     {
         const MethodTraits Traits = Unmetered | OnLearners;
         var backsUp = Require(RequiredAccess.BackUp);
@@ -85,7 +85,7 @@ public static class HistoryMethods
             new ServerStream<CopyRequest>(backups.CopyAsync, backsUp, Traits),
             new Unary<RoleRequest>(BackupService.RoleAsync, AnyUser, Traits) { Flow = FlowClass.Exempt },
             new Unary<ClusterRequest>(backups.ClusterAsync, backsUp, Traits) { Flow = FlowClass.Exempt },
-            new Duplex<AgentResponse>(backups.ServeQueriesAsync, backsUp, Traits),
+            new Duplex<AgentResponse>(agents.ServeAsync, backsUp, Traits),
         ];
     }
 
@@ -98,10 +98,7 @@ public static class HistoryMethods
         where TRequest : class, IMessage, new()
     {
         var access = Require<TRequest>(request => RequiredAccess.Read(rangeOf(request).Key, rangeOf(request).End));
-        return new((request, _, call) => handler(request, call), access, Unmetered, route)
-        {
-            Validate = request => RequireKey(rangeOf(request).Key),
-        };
+        return new(handler, access, Unmetered, route) { Validate = request => RequireKey(rangeOf(request).Key) };
     }
 
     /// <summary>A dry run needs only the permission to read.</summary>

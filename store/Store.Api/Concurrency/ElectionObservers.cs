@@ -15,7 +15,7 @@ namespace Store.Api.Concurrency;
 /// it.</summary>
 public sealed class ElectionObservers(LockQueue queue, INode loop, MemberIdentity identity, FlowController flow)
 {
-    public async Task ObserveAsync(LeaderRequest request, IServerStreamWriter<LeaderResponse> responses, RpcCall call)
+    public async Task ObserveAsync(LeaderRequest request, RpcCall call)
     {
         while (true)
         {

@@ -28,11 +28,7 @@ public sealed class HealthService(INode loop, IEnumerable<string> services, Time
 
     /// <summary>The status now and each other one; a service that is not known may come later, says the protocol, so
     /// its watcher is told and kept.</summary>
-    public async Task WatchAsync(
-        HealthCheckRequest request,
-        IServerStreamWriter<HealthCheckResponse> responseStream,
-        RpcCall call
-    )
+    public async Task WatchAsync(HealthCheckRequest request, RpcCall call)
     {
         using var timer = new PeriodicTimer(LookInterval, time);
         var sent = ServingStatus.Unknown;
@@ -40,7 +36,7 @@ public sealed class HealthService(INode loop, IEnumerable<string> services, Time
         {
             var status = names.Contains(request.Service) ? Now : ServingStatus.ServiceUnknown;
             if (status != sent)
-                await responseStream.WriteAsync(new() { Status = sent = status }, call.Aborted);
+                await call.Stream!.WriteAsync(new HealthCheckResponse { Status = sent = status }, call.Aborted);
         } while (await timer.WaitForNextTickAsync(call.Aborted));
     }
 

@@ -18,11 +18,7 @@ public sealed class RangeStreamService(INode loop, MemberIdentity identity, ApiO
     const int WrapperBytesMax = 1 + 10;
     const byte ResponseTag = 1 << 3 | 2;
 
-    public async Task RangeStreamAsync(
-        RangeRequest request,
-        IServerStreamWriter<RangeStreamResponse> responseStream,
-        RpcCall call
-    )
+    public async Task RangeStreamAsync(RangeRequest request, RpcCall call)
     {
         KvMetrics.Ranges.Add();
         if (!request.Serializable && await loop.ReadIndexAsync(call) is not StoreError.None and var error)

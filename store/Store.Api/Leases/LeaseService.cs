@@ -34,11 +34,7 @@ public sealed class LeaseService(MemberIdentity identity, INode loop, FairLimite
         loop.ProposeAsync<LeaseRevokeResponse>(new() { LeaseRevoke = request }, call, identity, static r => r.Header);
 
     /// <summary>Each request renews one lease. A lease that does not exist is reported with TTL 0.</summary>
-    public async Task KeepAliveAsync(
-        RequestStream<LeaseKeepAliveRequest> requests,
-        IServerStreamWriter<LeaseKeepAliveResponse> responses,
-        RpcCall call
-    )
+    public async Task KeepAliveAsync(RequestStream<LeaseKeepAliveRequest> requests, RpcCall call)
     {
         while (await requests.MoveNext(call.Aborted))
         {
@@ -48,7 +44,7 @@ public sealed class LeaseService(MemberIdentity identity, INode loop, FairLimite
             if (renewal.Error is not (StoreError.None or StoreError.LeaseNotFound))
                 throw StatusMapping.ToException(renewal.Error);
             response.TTL = renewal.Error == StoreError.None ? renewal.TtlSeconds : 0;
-            await responses.WriteAsync(response, call.Aborted);
+            await call.Stream!.WriteAsync(response, call.Aborted);
         }
     }
 

@@ -23,11 +23,7 @@ public sealed class SnapshotService(INode loop, MemberIdentity identity, FlowCon
     public const int HashBytes = SHA256.HashSizeInBytes;
     const int BlobBytes = 32 * 1024;
 
-    public async Task SnapshotAsync(
-        SnapshotRequest request,
-        IServerStreamWriter<SnapshotResponse> responseStream,
-        RpcCall call
-    )
+    public async Task SnapshotAsync(SnapshotRequest request, RpcCall call)
     {
         var started = Stopwatch.GetTimestamp();
         using var turn = await call.AcquireAsync(flow.Work.Snapshots);
@@ -43,7 +39,7 @@ public sealed class SnapshotService(INode loop, MemberIdentity identity, FlowCon
         var (total, size) = (layout.SizeBytes, ByteSize.Of(layout.SizeBytes));
         SnapshotServiceLog.DatabaseSending(logger, total, size);
         await SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, left) =>
-            flow.SnapshotSendTimeout.SendAsync(responseStream.WriteAsync(Response(header, blob, left), call.Aborted))
+            flow.SnapshotSendTimeout.SendAsync(call.Stream.WriteAsync(Response(header, blob, left), call.Aborted))
         );
         SnapshotServiceLog.ChecksumSending(logger, total, HashBytes);
         var took = Stopwatch.GetElapsedTime(started);

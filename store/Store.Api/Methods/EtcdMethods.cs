@@ -292,12 +292,12 @@ public static class EtcdMethods
                 Audit = AuditPolicy.None,
             },
             new Duplex<Grpc.Reflection.V1.ServerReflectionRequest>(
-                (requests, responses, call) => v1.ServerReflectionInfo(requests, responses, call.Stream!.Context),
+                (requests, call) => v1.ServerReflectionInfo(requests, call.Stream!, call.Stream!.Context),
                 Public,
                 Standard
             ),
             new Duplex<Grpc.Reflection.V1Alpha.ServerReflectionRequest>(
-                (requests, responses, call) => v1Alpha.ServerReflectionInfo(requests, responses, call.Stream!.Context),
+                (requests, call) => v1Alpha.ServerReflectionInfo(requests, call.Stream!, call.Stream!.Context),
                 Public,
                 Standard
             ),

@@ -19,13 +19,8 @@ public sealed class WatchService(
     FlowController flow
 )
 {
-    /// <param name="responseStream">Unused: answers go to the response's body as bytes that were encoded once for all
-    /// watchers.</param>
-    public async Task WatchAsync(
-        RequestStream<WatchRequest> requests,
-        IServerStreamWriter<WatchResponse> responseStream,
-        RpcCall call
-    )
+    /// <summary>Responses go directly to the HTTP body, as bytes that were encoded once for all watchers.</summary>
+    public async Task WatchAsync(RequestStream<WatchRequest> requests, RpcCall call)
     {
         var (http, stream) = (call.Http, call.Stream!);
         using var session = new WatchSession(

@@ -27,13 +27,9 @@ public sealed class AgentPool(TimeProvider time)
     public bool IsEmpty => idle.IsEmpty && Volatile.Read(ref busy) == 0;
 
     /// <summary>Returns when the stream has served a query, or the agent has disconnected.</summary>
-    public async Task ServeAsync(
-        IAsyncStreamReader<AgentResponse> responses,
-        IServerStreamWriter<IMessage> queries,
-        RpcCall call
-    )
+    public async Task ServeAsync(IAsyncStreamReader<AgentResponse> responses, RpcCall call)
     {
-        var stream = new AgentStream(responses, queries, call, Release);
+        var stream = new AgentStream(responses, call, Release);
         idle[stream] = true;
         var done = stream.Released.WaitAsync(call.Aborted);
         await Task.WhenAny(done, stream.FirstResponse);
@@ -84,12 +80,8 @@ public sealed class AgentPool(TimeProvider time)
 }
 
 /// <summary>One call of `Backup.ServeQueries`. Disposing it ends the call.</summary>
-public sealed class AgentStream(
-    IAsyncStreamReader<AgentResponse> responses,
-    IServerStreamWriter<IMessage> queries,
-    RpcCall call,
-    Action onReleased
-) : IDisposable
+public sealed class AgentStream(IAsyncStreamReader<AgentResponse> responses, RpcCall call, Action onReleased)
+    : IDisposable
 {
     readonly TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -105,7 +97,7 @@ public sealed class AgentStream(
 
     public async Task<bool> StartAsync(AgentQuery query, CancellationToken cancellationToken)
     {
-        await queries.WriteAsync(query, cancellationToken);
+        await call.Stream!.WriteAsync(query, cancellationToken);
         return await FirstResponse.WaitAsync(cancellationToken);
     }
 

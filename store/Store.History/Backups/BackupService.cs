@@ -14,16 +14,10 @@ using Store.Telemetry.Throttling;
 namespace Store.History.Backups;
 
 /// <summary>The service that the backup agent calls (storecluster.backup.Backup).</summary>
-public sealed class BackupService(
-    INode node,
-    MemberIdentity identity,
-    AgentPool agents,
-    FlowController flow,
-    TimeProvider time
-)
+public sealed class BackupService(INode node, MemberIdentity identity, FlowController flow, TimeProvider time)
 {
     /// <summary>Streams a linearizable snapshot, without the rows that the agent already has.</summary>
-    public async Task CopyAsync(CopyRequest request, IServerStreamWriter<IMessage> responses, RpcCall call)
+    public async Task CopyAsync(CopyRequest request, RpcCall call)
     {
         if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
             throw StatusMapping.ToException(notReady);
@@ -42,20 +36,14 @@ public sealed class BackupService(
             head.KvHash = await Task.Run(view.HashKv, call.Aborted);
         if (error == StoreError.None)
             head.AfterMark = view.MarkOf(after);
-        await responses.WriteAsync(new CopyResponse { Head = head }, call.Aborted);
+        await call.Stream.WriteAsync(new CopyResponse { Head = head }, call.Aborted);
         await SnapshotService.SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, _) =>
-            flow.SnapshotSendTimeout.SendAsync(responses.WriteAsync(Response(blob), call.Aborted))
+            flow.SnapshotSendTimeout.SendAsync(call.Stream.WriteAsync(Response(blob), call.Aborted))
         );
     }
 
     public static ValueTask<RpcResult> RoleAsync(RoleRequest request, RpcCall call) =>
         new(RpcResult.Of(new RoleResponse { Name = AuthView.Backup }));
-
-    public Task ServeQueriesAsync(
-        RequestStream<AgentResponse> responses,
-        IServerStreamWriter<IMessage> queries,
-        RpcCall call
-    ) => agents.ServeAsync(responses, queries, call);
 
     public ValueTask<RpcResult> ClusterAsync(ClusterRequest request, RpcCall call) =>
         new(

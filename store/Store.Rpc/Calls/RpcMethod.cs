@@ -133,10 +133,10 @@ public sealed class Unary<TRequest>(
     public override ValueTask<RpcResult> InvokeAsync(RpcCall call) => handler((TRequest)call.Request!, call);
 }
 
-/// <summary>A method with one request and many responses. Its handler fails with an <see
-/// cref="RpcException"/>.</summary>
+/// <summary>A method with one request and many responses. Its handler writes them to <see cref="RpcCall.Stream"/>, and
+/// fails with an <see cref="RpcException"/>.</summary>
 public sealed class ServerStream<TRequest>(
-    Func<TRequest, IServerStreamWriter<IMessage>, RpcCall, Task> handler,
+    Func<TRequest, RpcCall, Task> handler,
     AccessRule access,
     MethodTraits traits,
     params ImmutableArray<string> routes
@@ -145,14 +145,14 @@ public sealed class ServerStream<TRequest>(
 {
     public override async ValueTask<RpcResult> InvokeAsync(RpcCall call)
     {
-        await handler((TRequest)call.Request!, call.Stream!, call);
+        await handler((TRequest)call.Request!, call);
         return default;
     }
 }
 
 /// <summary>A method with many requests and responses. Its handler fails with an <see cref="RpcException"/>.</summary>
 public sealed class Duplex<TRequest>(
-    Func<RequestStream<TRequest>, IServerStreamWriter<IMessage>, RpcCall, Task> handler,
+    Func<RequestStream<TRequest>, RpcCall, Task> handler,
     AccessRule access,
     MethodTraits traits,
     params ImmutableArray<string> routes
@@ -161,7 +161,7 @@ public sealed class Duplex<TRequest>(
 {
     public override async ValueTask<RpcResult> InvokeAsync(RpcCall call)
     {
-        await handler(new(call), call.Stream!, call);
+        await handler(new(call), call);
         return default;
     }
 }
