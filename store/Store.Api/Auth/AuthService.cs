@@ -40,14 +40,14 @@ public sealed partial class AuthService(
     public ValueTask<RpcResult> EnableAsync(AuthEnableRequest request, RpcCall call) =>
         peers.WhyNotGuarded is { } why
             ? new(RpcResult.Unknown("authentication is not turned on: " + why))
-            : ProposeAsync<AuthEnableResponse>(new() { AuthEnable = request }, call, r => r.Header);
+            : ProposeAsync(new() { AuthEnable = request }, call);
 
     public ValueTask<RpcResult> DisableAsync(AuthDisableRequest request, RpcCall call) =>
         isRequired
             ? new(
                 RpcResult.Unknown($"authentication cannot be disabled: this member runs with --{AuthRequirement.Flag}")
             )
-            : ProposeAsync<AuthDisableResponse>(new() { AuthDisable = request }, call, r => r.Header);
+            : ProposeAsync(new() { AuthDisable = request }, call);
 
     public async ValueTask<RpcResult> StatusAsync(AuthStatusRequest request, RpcCall call) =>
         await ReadAsync(call, view => RpcResult.Of(
@@ -113,7 +113,7 @@ public sealed partial class AuthService(
                 return error;
             user.Hash = ByteString.CopyFromUtf8(hash);
         }
-        return await GrowAsync<AuthUserAddResponse>(0, new() { UserAdd = user }, call, r => r.Header);
+        return await GrowAsync(0, new() { UserAdd = user }, call);
     }
 
     /// <summary>A client may bring the hash itself, in base64, as etcd allows.</summary>
@@ -136,9 +136,7 @@ public sealed partial class AuthService(
                 return StoreError.NoPasswordUser;
             user.Hash = ByteString.CopyFrom(bytes.AsSpan(0, count));
         }
-        return await ProposeAsync<AuthUserChangePasswordResponse>(new() { UserChangePassword = user }, call, r =>
-            r.Header
-        );
+        return await ProposeAsync(new() { UserChangePassword = user }, call);
     }
 
     public async ValueTask<RpcResult> GetUserAsync(AuthUserGetRequest request, RpcCall call) =>
@@ -160,7 +158,7 @@ public sealed partial class AuthService(
         );
 
     public ValueTask<RpcResult> DeleteUserAsync(AuthUserDeleteRequest request, RpcCall call) =>
-        ProposeAsync<AuthUserDeleteResponse>(new() { UserDelete = request }, call, r => r.Header);
+        ProposeAsync(new() { UserDelete = request }, call);
 
     /// <summary>Creates the role of backup agents when it is first granted.</summary>
     public async ValueTask<RpcResult> GrantRoleAsync(AuthUserGrantRoleRequest request, RpcCall call)
@@ -172,21 +170,20 @@ public sealed partial class AuthService(
         return made.Failed && made.Error != StoreError.RoleAlreadyExists ? made : await GrantAsync();
 
         ValueTask<RpcResult> GrantAsync() =>
-            GrowAsync<AuthUserGrantRoleResponse>(
+            GrowAsync(
                 loop.View.Auth.Users.GetValueOrDefault(request.User)?.Bytes ?? 0,
                 new() { UserGrantRole = request },
-                call,
-                r => r.Header
+                call
             );
     }
 
     public ValueTask<RpcResult> RevokeRoleAsync(AuthUserRevokeRoleRequest request, RpcCall call) =>
-        ProposeAsync<AuthUserRevokeRoleResponse>(new() { UserRevokeRole = request }, call, r => r.Header);
+        ProposeAsync(new() { UserRevokeRole = request }, call);
 
     public ValueTask<RpcResult> AddRoleAsync(AuthRoleAddRequest request, RpcCall call) =>
         RequestValidation.CheckName(request.Name) is not StoreError.None and var unfit
             ? new(unfit)
-            : GrowAsync<AuthRoleAddResponse>(0, new() { RoleAdd = request }, call, r => r.Header);
+            : GrowAsync(0, new() { RoleAdd = request }, call);
 
     public async ValueTask<RpcResult> GetRoleAsync(AuthRoleGetRequest request, RpcCall call) =>
         await ReadAsync(call, view =>
@@ -218,18 +215,17 @@ public sealed partial class AuthService(
         );
 
     public ValueTask<RpcResult> DeleteRoleAsync(AuthRoleDeleteRequest request, RpcCall call) =>
-        ProposeAsync<AuthRoleDeleteResponse>(new() { RoleDelete = request }, call, r => r.Header);
+        ProposeAsync(new() { RoleDelete = request }, call);
 
     public ValueTask<RpcResult> GrantPermissionAsync(AuthRoleGrantPermissionRequest request, RpcCall call) =>
-        GrowAsync<AuthRoleGrantPermissionResponse>(
+        GrowAsync(
             loop.View.Auth.Roles.GetValueOrDefault(request.Name)?.Bytes ?? 0,
             new() { RoleGrantPermission = request },
-            call,
-            r => r.Header
+            call
         );
 
     public ValueTask<RpcResult> RevokePermissionAsync(AuthRoleRevokePermissionRequest request, RpcCall call) =>
-        ProposeAsync<AuthRoleRevokePermissionResponse>(new() { RoleRevokePermission = request }, call, r => r.Header);
+        ProposeAsync(new() { RoleRevokePermission = request }, call);
 
     async ValueTask<RpcResult> ReadAsync(RpcCall call, Func<StateView, RpcResult> read)
     {
@@ -243,28 +239,17 @@ public sealed partial class AuthService(
     /// one that lacks the memory would never start again.
     /// </summary>
     /// <param name="taken">By the user or role that gets more.</param>
-    ValueTask<RpcResult> GrowAsync<TResponse>(
-        long taken,
-        Command command,
-        RpcCall call,
-        Func<TResponse, ResponseHeader> headerOf
-    )
-        where TResponse : class, IMessage
+    ValueTask<RpcResult> GrowAsync(long taken, Command command, RpcCall call)
     {
         var added = command.CalculateSize();
         if (taken + added > EntryBytesMax)
             return new(RpcResult.Unknown("one user or role may take 1 MiB: permit ranges instead of single keys"));
         return loop.View.Auth.Bytes + added > BytesMax
             ? new(RpcResult.Unknown("users and roles may take 32 MiB together: delete some of them first"))
-            : ProposeAsync(command, call, headerOf);
+            : ProposeAsync(command, call);
     }
 
-    ValueTask<RpcResult> ProposeAsync<TResponse>(
-        Command command,
-        RpcCall call,
-        Func<TResponse, ResponseHeader> headerOf
-    )
-        where TResponse : class, IMessage => loop.ProposeAsync(command, call, identity, headerOf);
+    ValueTask<RpcResult> ProposeAsync(Command command, RpcCall call) => loop.ProposeAsync(command, call, identity);
 
     ResponseHeader Header(StateView view) => identity.Header(view.Revision, loop.Status);
 

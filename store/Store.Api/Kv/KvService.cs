@@ -119,13 +119,13 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         KvMetrics.Puts.Add();
         if (loop.View.Crowded.KeysOf(request.Lease) >= deletedKeysMax)
             return new(StoreError.LeaseTooLarge);
-        return ProposeWeighedAsync<PutResponse>(new() { Put = request }, call, static r => r.Header);
+        return ProposeWeighedAsync(new() { Put = request }, call);
     }
 
     public ValueTask<RpcResult> DeleteRangeAsync(DeleteRangeRequest request, RpcCall call)
     {
         KvMetrics.Deletes.Add();
-        return ProposeWeighedAsync<DeleteRangeResponse>(new() { DeleteRange = request }, call, static r => r.Header);
+        return ProposeWeighedAsync(new() { DeleteRange = request }, call);
     }
 
     /// <summary>Rejects a transaction with too many parts before it is decoded, and charges the others.</summary>
@@ -185,17 +185,12 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
             }
         }
 
-        return await loop.ProposeAsync<TxnResponse>(new() { Txn = request }, call, identity, static r => r.Header);
+        return await loop.ProposeAsync(new() { Txn = request }, call, identity);
     }
 
     public async ValueTask<RpcResult> CompactAsync(CompactionRequest request, RpcCall call)
     {
-        var answer = await loop.ProposeAsync<CompactionResponse>(
-            new() { Compaction = request },
-            call,
-            identity,
-            static r => r.Header
-        );
+        var answer = await loop.ProposeAsync(new() { Compaction = request }, call, identity);
         if (answer.Error != StoreError.None || !request.Physical)
             return answer;
         // `physical` asks for the space, too: the loop deletes in small pieces between its other work.
@@ -215,27 +210,14 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         && weight.Deletions <= deletedKeysMax
         && weight.Looks <= LooksAlwaysLight;
 
-    ValueTask<RpcResult> ProposeWeighedAsync<TResponse>(
-        Command command,
-        RpcCall call,
-        Func<TResponse, ResponseHeader> headerOf
-    )
-        where TResponse : class, IMessage
+    ValueTask<RpcResult> ProposeWeighedAsync(Command command, RpcCall call)
     {
         var weight = loop.View.Weigh(command, memory.Budget);
-        return IsLight(weight)
-            ? loop.ProposeAsync(command, call, identity, headerOf)
-            : ProposeHeavyAsync(weight, command, call, headerOf);
+        return IsLight(weight) ? loop.ProposeAsync(command, call, identity) : ProposeHeavyAsync(weight, command, call);
     }
 
-    ValueTask<RpcResult> ProposeHeavyAsync<TResponse>(
-        CommandCost weight,
-        Command command,
-        RpcCall call,
-        Func<TResponse, ResponseHeader> headerOf
-    )
-        where TResponse : class, IMessage =>
-        RunHeavyAsync(weight, call, () => loop.ProposeAsync(command, call, identity, headerOf));
+    ValueTask<RpcResult> ProposeHeavyAsync(CommandCost weight, Command command, RpcCall call) =>
+        RunHeavyAsync(weight, call, () => loop.ProposeAsync(command, call, identity));
 
     /// <summary>
     /// Refuses what this member could not hold. In the log it would be too late: every member has to apply what stands

@@ -25,13 +25,11 @@ public sealed class LeaseService(MemberIdentity identity, INode loop, FairLimite
         // Chosen here and not at apply: every member must come to the same id.
         if (request.ID == 0)
             request.ID = NewId();
-        return loop.ProposeAsync<LeaseGrantResponse>(new() { LeaseGrant = request }, call, identity, static r =>
-            r.Header
-        );
+        return loop.ProposeAsync(new() { LeaseGrant = request }, call, identity);
     }
 
     public ValueTask<RpcResult> RevokeAsync(LeaseRevokeRequest request, RpcCall call) =>
-        loop.ProposeAsync<LeaseRevokeResponse>(new() { LeaseRevoke = request }, call, identity, static r => r.Header);
+        loop.ProposeAsync(new() { LeaseRevoke = request }, call, identity);
 
     /// <summary>Each request renews one lease. A lease that does not exist is reported with TTL 0.</summary>
     public async Task KeepAliveAsync(RequestStream<LeaseKeepAliveRequest> requests, RpcCall call)

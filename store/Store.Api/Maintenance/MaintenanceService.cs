@@ -88,9 +88,7 @@ public sealed class MaintenanceService(
             return RpcResult.Of(response);
         }
 
-        return await loop.ProposeAsync<AlarmResponse>(new() { Alarm = request }, call, identity, static r =>
-            r.Header ??= new()
-        );
+        return await loop.ProposeAsync(new() { Alarm = request }, call, identity);
     }
 
     /// <summary>

@@ -82,9 +82,7 @@ public sealed class RestoreWriter(
             if (restore.PlannedRevision == 0)
                 restore.PlannedRevision = context.Revision.Value;
             var command = new Command { Restore = restore };
-            var result = await ProposeAsync<RestoreResponse>(context, command, RequiredAccess.Of(restore), r =>
-                r.Header
-            );
+            var result = await ProposeAsync<RestoreResponse>(context, command, RequiredAccess.Of(restore));
             (response.Header, response.Totals) = (result.Header, result.Totals);
             response.Revisions.Add(result.Header.Revision);
         }
@@ -107,7 +105,7 @@ public sealed class RestoreWriter(
             foreach (var txn in BackupRestorePlan.Transactions(all, options.RequestBytesMax))
             {
                 var command = new Command { Txn = txn };
-                var result = await ProposeAsync<TxnResponse>(context, command, RequiredAccess.Of(txn), r => r.Header);
+                var result = await ProposeAsync<TxnResponse>(context, command, RequiredAccess.Of(txn));
                 if (!result.Succeeded)
                     throw response.Revisions.Count == 0 ? StatusMapping.ToException(StoreError.PlanOutdated) : Partial;
                 response.Header = result.Header;
@@ -150,19 +148,13 @@ public sealed class RestoreWriter(
 
     /// <summary>Authorizes again, because the state machine rejects credentials from before a change of users or roles.
     /// </summary>
-    async Task<TResponse> ProposeAsync<TResponse>(
-        HistoryContext context,
-        Command command,
-        RequiredAccess required,
-        Func<TResponse, ResponseHeader> headerOf
-    )
-        where TResponse : class, IMessage
+    async Task<TResponse> ProposeAsync<TResponse>(HistoryContext context, Command command, RequiredAccess required)
     {
         await access.RequireAsync(context.Call, required);
         // A restore in several transactions stops when its call is canceled or its permission is revoked.
         context.Call.Aborted.ThrowIfCancellationRequested();
         context.Call.Stream?.ThrowIfRevoked();
-        var result = await node.ProposeAsync(command, context.Call, identity, headerOf);
+        var result = await node.ProposeAsync(command, context.Call, identity);
         return result.Failed ? throw new RpcException(result.Status) : (TResponse)result.Message!;
     }
 

@@ -24,21 +24,15 @@ public static class NodeCalls
 
         /// <summary>Proposes the command, and returns the state machine's response with a complete header.</summary>
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-        public async ValueTask<RpcResult> ProposeAsync<TResponse>(
-            Command command,
-            RpcCall call,
-            MemberIdentity identity,
-            Func<TResponse, ResponseHeader> headerOf
-        )
-            where TResponse : class, IMessage
+        public async ValueTask<RpcResult> ProposeAsync(Command command, RpcCall call, MemberIdentity identity)
         {
             var reply = await node.ProposeAsync(command, call);
             if (reply.Error != StoreError.None)
                 return reply.Error;
             if (reply.Result!.Error != StoreError.None)
                 return reply.Result.Error;
-            var response = (TResponse)reply.Result.Response!;
-            identity.Stamp(headerOf(response), node.Status);
+            var response = reply.Result.Response!;
+            identity.Stamp(HeaderOf(response), node.Status);
             return RpcResult.Of(response);
         }
 
@@ -50,4 +44,16 @@ public static class NodeCalls
             return error;
         }
     }
+
+    /// <summary>Frequent responses avoid the descriptor's accessor, which uses reflection.</summary>
+    static ResponseHeader HeaderOf(IMessage response) =>
+        response switch
+        {
+            PutResponse put => put.Header,
+            TxnResponse txn => txn.Header,
+            DeleteRangeResponse delete => delete.Header,
+            LeaseGrantResponse grant => grant.Header,
+            LeaseRevokeResponse revoke => revoke.Header,
+            _ => (ResponseHeader)response.Descriptor.FindFieldByName("header").Accessor.GetValue(response),
+        };
 }
