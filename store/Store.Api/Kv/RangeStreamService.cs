@@ -30,50 +30,30 @@ public sealed class RangeStreamService(INode loop, MemberIdentity identity, ApiO
         );
         using var view = flow.PinnedViews.Pin(loop, call.Http);
         call.Stream!.ThrowIfRevoked();
-        await SendAsync(view, request, call.Http.Response.BodyWriter, call.Aborted);
-    }
-
-    async Task SendAsync(PinnedView view, RangeRequest request, PipeWriter writer, CancellationToken cancellationToken)
-    {
-        if (
-            RangeChunks.Begin(view, request, options.RequestBytesMax, flow.Bytes.Responses.Budget, out var chunks)
-            is not StoreError.None
-                and var error
-        )
-            throw StatusMapping.ToException(error);
+        var budget = flow.Bytes.Responses.Budget;
+        RangeChunks.Begin(view, request, options.RequestBytesMax, budget, out var chunks).ThrowIfFailed();
         while (chunks!.Next() is { } chunk)
         {
-            if (!await SendAsync(chunk, view.View.Revision, writer, cancellationToken))
+            if (!await SendAsync(chunk, view.View.Revision, call))
                 return;
         }
     }
 
     /// <summary>False when the client is gone.</summary>
-    async ValueTask<bool> SendAsync(
-        RangeChunk chunk,
-        Revision revision,
-        PipeWriter writer,
-        CancellationToken cancellationToken
-    )
+    async ValueTask<bool> SendAsync(RangeChunk chunk, Revision revision, RpcCall call)
     {
+        var (writer, timeout) = (call.Http.Response.BodyWriter, flow.SendTimeout);
         // Only the last chunk has the header and the count.
         RangeEncoder? envelope = chunk.IsLast ? new(identity, revision, loop.Status, chunk.More, chunk.Count) : null;
         var size = chunk.KeyValueBytes + (envelope?.EnvelopeBytes ?? 0);
         WriteStart(writer, size);
         envelope?.WriteHeader(writer);
-        if (
-            !await RangeEncoder.WriteRowsAsync(
-                writer,
-                chunk.KeyValues,
-                flow.SendTimeout,
-                EncodedResponse.FlushBytes,
-                cancellationToken
-            )
-        )
+        var rows = chunk.KeyValues;
+        if (!await RangeEncoder.WriteRowsAsync(writer, rows, timeout, EncodedResponse.FlushBytes, call.Aborted))
             return false;
         envelope?.WriteTail(writer);
         TrafficMetrics.SentBytes.Add(GrpcFrame.PrefixBytes + size);
-        return await flow.SendTimeout.FlushAsync(writer, cancellationToken);
+        return await timeout.FlushAsync(writer, call.Aborted);
     }
 
     /// <summary>gRPC's prefix and the field that holds the RangeResponse.</summary>

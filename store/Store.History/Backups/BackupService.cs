@@ -19,8 +19,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
     /// <summary>Streams a linearizable snapshot, without the rows that the agent already has.</summary>
     public async Task CopyAsync(CopyRequest request, RpcCall call)
     {
-        if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
-            throw StatusMapping.ToException(notReady);
+        (await node.ReadIndexAsync(call)).ThrowIfFailed();
         using var permit = await call.AcquireAsync(flow.Work.Snapshots);
         using var view = flow.PinnedViews.Pin(node, call.Http);
         call.Stream!.ThrowIfRevoked();

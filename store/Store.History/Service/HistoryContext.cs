@@ -31,8 +31,7 @@ public sealed class HistoryContextFactory(
     /// <param name="extraBytes">The memory that the call needs in addition to the values in flight.</param>
     public async Task<HistoryContext> OpenAsync(RpcCall call, bool isYaml, long extraBytes = 0)
     {
-        if (await node.ReadIndexAsync(call) is not StoreError.None and var error)
-            throw StatusMapping.ToException(error);
+        (await node.ReadIndexAsync(call)).ThrowIfFailed();
         var yamlBytes = isYaml ? YamlValue.MemoryBytes(options.RequestBytesMax) : 0;
         var memory = await call.AcquireAsync(
             flow.Bytes.Responses,

@@ -81,10 +81,8 @@ public sealed class RangeHistoryHandler(HistoryContextFactory contexts)
                 From = from,
                 To = to,
             }
-            : throw new RpcException(
-                new(
-                    StatusCode.InvalidArgument,
-                    $"from is revision {from.Revision} and lies behind to, which is {to.Revision}: swap them"
-                )
+            : throw StatusMapping.ToException(
+                StatusCode.InvalidArgument,
+                $"from is revision {from.Revision} and lies behind to, which is {to.Revision}: swap them"
             );
 }

@@ -91,12 +91,10 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
             throw context.Resolver.TooOld(query.Since, e.Status.Detail);
         }
         return all.More
-            ? throw new RpcException(
-                new(
-                    StatusCode.FailedPrecondition,
-                    $"revision {revision} has changed more than {query.Limit} keys: restore their ranges to"
-                        + $" revision {revision - 1} instead"
-                )
+            ? throw StatusMapping.ToException(
+                StatusCode.FailedPrecondition,
+                $"revision {revision} has changed more than {query.Limit} keys: restore their ranges to"
+                    + $" revision {revision - 1} instead"
             )
             : (all.Since, [.. all.Changes]);
     }

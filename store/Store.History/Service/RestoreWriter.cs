@@ -51,12 +51,10 @@ public sealed class RestoreWriter(
     public void RequireWithinLimit(long bytes, long deletedKeys = 0)
     {
         if (bytes > bytesMax || deletedKeys > options.Memory.DeletedKeys)
-            throw new RpcException(
-                new(
-                    StatusCode.ResourceExhausted,
-                    $"this writes {bytes >> 20} MiB at once, and the limit is {bytesMax >> 20} MiB: "
-                        + "restore smaller ranges one after the other, or raise --read-response-bytes-max"
-                )
+            throw StatusMapping.ToException(
+                StatusCode.ResourceExhausted,
+                $"this writes {bytes >> 20} MiB at once, and the limit is {bytesMax >> 20} MiB: "
+                    + "restore smaller ranges one after the other, or raise --read-response-bytes-max"
             );
     }
 
@@ -161,23 +159,19 @@ public sealed class RestoreWriter(
     static void RequireAllowed(bool bypassesApiServer, bool isOutdated)
     {
         if (bypassesApiServer)
-            throw new RpcException(
-                new(
-                    StatusCode.FailedPrecondition,
-                    "these keys belong to a Kubernetes, and writing them goes past its API server: "
-                        + "take the objects' YAML and kubectl apply, or ask for raw keys (--raw)"
-                )
+            throw StatusMapping.ToException(
+                StatusCode.FailedPrecondition,
+                "these keys belong to a Kubernetes, and writing them goes past its API server: "
+                    + "take the objects' YAML and kubectl apply, or ask for raw keys (--raw)"
             );
         if (isOutdated)
             throw StatusMapping.ToException(StoreError.PlanOutdated);
     }
 
     static RpcException Partial =>
-        new(
-            new(
-                StatusCode.Aborted,
-                "keys have changed since the plan was made, and only a part was restored: look at a new plan for the"
-                    + " rest"
-            )
+        StatusMapping.ToException(
+            StatusCode.Aborted,
+            "keys have changed since the plan was made, and only a part was restored: look at a new plan for the"
+                + " rest"
         );
 }

@@ -41,11 +41,8 @@ public static class StepAuthorization
     extension(AccessControl access)
     {
         /// <exception cref="RpcException">The caller lacks the permission.</exception>
-        public async Task RequireAsync(RpcCall call, RequiredAccess required)
-        {
-            if (call.Admit(await access.AdmitAsync(call.Http, required)) is not StoreError.None and var error)
-                throw StatusMapping.ToException(error);
-        }
+        public async Task RequireAsync(RpcCall call, RequiredAccess required) =>
+            call.Admit(await access.AdmitAsync(call.Http, required)).ThrowIfFailed();
 
         /// <summary>Runs one step of a handler with the same checks as a request of its own.</summary>
         public async ValueTask<RpcResult> RunAsync(

@@ -37,11 +37,9 @@ sealed class UnaryTransport(RpcPipeline pipeline, SendTimeout timeout)
         call.Trace?.Enter(RequestSteps.Sending);
         call.Trace?.ResponseBytes = size;
         if (size > int.MaxValue)
-            throw new RpcException(
-                new(
-                    StatusCode.ResourceExhausted,
-                    $"grpc: trying to send message larger than max ({size} vs. {int.MaxValue})"
-                )
+            throw StatusMapping.ToException(
+                StatusCode.ResourceExhausted,
+                $"grpc: trying to send message larger than max ({size} vs. {int.MaxValue})"
             );
 
         call.Http.Response.ContentType = GrpcHeaders.ContentType;

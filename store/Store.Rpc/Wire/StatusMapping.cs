@@ -196,5 +196,14 @@ public static class StatusMapping
     /// <summary>For handlers on streams, which can only end with an exception.</summary>
     public static RpcException ToException(StoreError error) => new(ToStatus(error));
 
+    public static RpcException ToException(StatusCode code, string text) => new(new(code, text));
+
+    /// <inheritdoc cref="ToException(StoreError)"/>
+    public static void ThrowIfFailed(this StoreError error)
+    {
+        if (error != StoreError.None)
+            throw ToException(error);
+    }
+
     static Status Row(StatusCode code, string text) => new(code, "etcdserver: " + text);
 }
