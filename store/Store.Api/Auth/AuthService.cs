@@ -49,8 +49,8 @@ public sealed partial class AuthService(
             )
             : ProposeAsync(new() { AuthDisable = request }, call);
 
-    public async ValueTask<RpcResult> StatusAsync(AuthStatusRequest request, RpcCall call) =>
-        await ReadAsync(call, view => RpcResult.Of(
+    public ValueTask<RpcResult> StatusAsync(AuthStatusRequest request, RpcCall call) =>
+        ReadAsync(call, view => RpcResult.Of(
                 new AuthStatusResponse
                 {
                     Header = Header(view),
@@ -139,23 +139,18 @@ public sealed partial class AuthService(
         return await ProposeAsync(new() { UserChangePassword = user }, call);
     }
 
-    public async ValueTask<RpcResult> GetUserAsync(AuthUserGetRequest request, RpcCall call) =>
-        await ReadAsync(call, view =>
+    public ValueTask<RpcResult> GetUserAsync(AuthUserGetRequest request, RpcCall call) =>
+        ReadAsync(call, view =>
             view.Auth.Users.TryGetValue(request.Name, out var user)
                 ? RpcResult.Of(new AuthUserGetResponse { Header = Header(view), Roles = { user.Roles } })
                 : StoreError.UserNotFound
         );
 
-    public async ValueTask<RpcResult> ListUsersAsync(AuthUserListRequest request, RpcCall call) =>
-        await ReadAsync(call, view =>
-            RpcResult.Of(
-                new AuthUserListResponse
-                {
-                    Header = Header(view),
-                    Users = { view.Auth.UsersInOrder.Select(user => user.Name) },
-                }
-            )
-        );
+    public ValueTask<RpcResult> ListUsersAsync(AuthUserListRequest request, RpcCall call) => ReadAsync(call, view =>
+        {
+            var names = view.Auth.UsersInOrder.Select(user => user.Name);
+            return RpcResult.Of(new AuthUserListResponse { Header = Header(view), Users = { names } });
+        });
 
     public ValueTask<RpcResult> DeleteUserAsync(AuthUserDeleteRequest request, RpcCall call) =>
         ProposeAsync(new() { UserDelete = request }, call);
@@ -185,34 +180,19 @@ public sealed partial class AuthService(
             ? new(unfit)
             : GrowAsync(0, new() { RoleAdd = request }, call);
 
-    public async ValueTask<RpcResult> GetRoleAsync(AuthRoleGetRequest request, RpcCall call) =>
-        await ReadAsync(call, view =>
-            view.Auth.Roles.TryGetValue(request.Role, out var role)
-                ? RpcResult.Of(
-                    new AuthRoleGetResponse
-                    {
-                        Header = Header(view),
-                        Perm =
-                        {
-                            role.Name == AuthView.Root
-                                ? [RootPermission]
-                                : role.Permissions.Select(each => each.ToMessage()),
-                        },
-                    }
-                )
-                : StoreError.RoleNotFound
-        );
+    public ValueTask<RpcResult> GetRoleAsync(AuthRoleGetRequest request, RpcCall call) => ReadAsync(call, view =>
+        {
+            if (!view.Auth.Roles.TryGetValue(request.Role, out var role))
+                return StoreError.RoleNotFound;
+            var granted = role.Name == AuthView.Root ? [RootPermission] : role.Permissions.Select(p => p.ToMessage());
+            return RpcResult.Of(new AuthRoleGetResponse { Header = Header(view), Perm = { granted } });
+        });
 
-    public async ValueTask<RpcResult> ListRolesAsync(AuthRoleListRequest request, RpcCall call) =>
-        await ReadAsync(call, view =>
-            RpcResult.Of(
-                new AuthRoleListResponse
-                {
-                    Header = Header(view),
-                    Roles = { view.Auth.RolesInOrder.Select(role => role.Name) },
-                }
-            )
-        );
+    public ValueTask<RpcResult> ListRolesAsync(AuthRoleListRequest request, RpcCall call) => ReadAsync(call, view =>
+        {
+            var names = view.Auth.RolesInOrder.Select(role => role.Name);
+            return RpcResult.Of(new AuthRoleListResponse { Header = Header(view), Roles = { names } });
+        });
 
     public ValueTask<RpcResult> DeleteRoleAsync(AuthRoleDeleteRequest request, RpcCall call) =>
         ProposeAsync(new() { RoleDelete = request }, call);

@@ -87,11 +87,9 @@ public sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecu
     /// <summary>Any number that no member has or had.</summary>
     static NodeId NewId(ClusterView cluster)
     {
-        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
         while (true)
         {
-            RandomNumberGenerator.Fill(bytes);
-            var id = new NodeId(BitConverter.ToUInt64(bytes));
+            var id = new NodeId(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
             if (!id.IsNone && !cluster.Members.ContainsKey(id) && !cluster.Removed.Contains(id))
                 return id;
         }

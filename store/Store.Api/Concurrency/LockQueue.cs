@@ -44,8 +44,7 @@ public sealed class LockQueue(
         ]);
 
     /// <summary>The one in front.</summary>
-    public static RequestOp First(ByteString name) =>
-        new() { RequestRange = InQueue(name, RangeRequest.Types.SortOrder.Ascend) };
+    public static RequestOp First(ByteString name) => InQueue(name, RangeRequest.Types.SortOrder.Ascend);
 
     static RequestOp Get(ByteString key) => new() { RequestRange = new() { Key = key } };
 
@@ -115,18 +114,8 @@ public sealed class LockQueue(
         while (true)
         {
             var last = InQueue(name, RangeRequest.Types.SortOrder.Descend);
-            last.MaxCreateRevision = revision - 1;
-            var result = await RunAsync(
-                new()
-                {
-                    Success =
-                    {
-                        new RequestOp { RequestRange = last },
-                        Get(key),
-                    },
-                },
-                call
-            );
+            last.RequestRange.MaxCreateRevision = revision - 1;
+            var result = await RunAsync(new() { Success = { last, Get(key) } }, call);
             if (result.Message is not TxnResponse response)
                 return result;
             if (response.Responses[1].ResponseRange.Kvs is not [var own] || own.CreateRevision != revision)
@@ -172,12 +161,10 @@ public sealed class LockQueue(
         {
             // The caller keeps its place in the queue if the permission that it lost was an unrelated one.
         }
-        if (
-            !authorization.IsValid
-            && await access.AdmitAsync(call.Http, required) is { Error: not StoreError.None } denied
-        )
-            return call.Method.Denial(denied.Error);
-        return null;
+        if (authorization.IsValid)
+            return null;
+        var error = (await access.AdmitAsync(call.Http, required)).Error;
+        return error == StoreError.None ? default(RpcResult?) : call.Method.Denial(error);
     }
 
     /// <summary>Returns a <see cref="TxnResponse"/>, or a failure with the code Unknown, as etcd does.</summary>
@@ -215,14 +202,17 @@ public sealed class LockQueue(
             CreateRevision = revision,
         };
 
-    static RangeRequest InQueue(ByteString name, RangeRequest.Types.SortOrder order) =>
+    static RequestOp InQueue(ByteString name, RangeRequest.Types.SortOrder order) =>
         new()
         {
-            Key = Prefix(name),
-            RangeEnd = EndOf(name),
-            Limit = 1,
-            SortTarget = RangeRequest.Types.SortTarget.Create,
-            SortOrder = order,
+            RequestRange = new()
+            {
+                Key = Prefix(name),
+                RangeEnd = EndOf(name),
+                Limit = 1,
+                SortTarget = RangeRequest.Types.SortTarget.Create,
+                SortOrder = order,
+            },
         };
 
     /// <summary>The end of all keys that begin with "name/".</summary>

@@ -16,40 +16,25 @@ namespace Store.Api.Health;
 
 /// <summary>/health, /livez and /readyz as etcd answers them: kubelets, load balancers and
 /// kube-apiserver read the bodies.</summary>
-public sealed class HealthChecks
+public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
 {
-    readonly INode loop;
-    readonly ILogger logger;
-    readonly TimeSpan timeout;
-
     /// <summary>Anybody may ask, and as often as they like.</summary>
     readonly TokenBucket failures = TokenBucket.ForLogLines(TimeProvider.System);
-    readonly Check[] live,
-        ready;
+    Check Serializable => new("serializable_read", _ => new(SerializableProblem()));
 
-    public HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
-    {
-        (this.loop, this.timeout, this.logger) = (loop, timeout, logger);
-        Check serializable = new("serializable_read", _ => ValueTask.FromResult(SerializableProblem()));
-        live = [serializable];
-        ready =
+    Check[] Ready =>
         [
-            new("data_corruption", _ =>
-                ValueTask.FromResult(loop.IsCorrupt ? "alarm activated: CORRUPT" : loop.Status.RecoveryText)
-            ),
-            serializable,
+            new("data_corruption", _ => new(loop.IsCorrupt ? "alarm activated: CORRUPT" : loop.Status.RecoveryText)),
+            Serializable,
             new("linearizable_read", LinearizableProblemAsync),
-            new("non_learner", _ =>
-                ValueTask.FromResult(loop.IsLearner ? "failed due to the member being a learner" : null)
-            ),
+            new("non_learner", _ => new(loop.IsLearner ? "failed due to the member being a learner" : null)),
         ];
-    }
 
     sealed record Check(string Name, Func<CancellationToken, ValueTask<string?>> ProblemAsync);
 
-    public Task LivezAsync(HttpContext http) => ProbeAsync(http, "/livez", "livez", live);
+    public Task LivezAsync(HttpContext http) => ProbeAsync(http, "livez", [Serializable]);
 
-    public Task ReadyzAsync(HttpContext http) => ProbeAsync(http, "/readyz", "readyz", ready);
+    public Task ReadyzAsync(HttpContext http) => ProbeAsync(http, "readyz", Ready);
 
     public async Task HealthAsync(HttpContext http)
     {
@@ -113,7 +98,7 @@ public sealed class HealthChecks
     }
 
     /// <summary>?verbose lists every check, ?exclude=name leaves one out, /readyz/name asks one alone.</summary>
-    async Task ProbeAsync(HttpContext http, string prefix, string name, Check[] checks)
+    async Task ProbeAsync(HttpContext http, string name, Check[] checks)
     {
         if (!await PlainResponse.AcceptGetAsync(http))
             return;
@@ -124,7 +109,7 @@ public sealed class HealthChecks
             && loop is { Condition: StateCondition.Degraded, View.Cluster.IsCorrupt: false }
         )
             excluded = StringValues.Concat(excluded, "data_corruption");
-        var single = http.Request.Path.Value![prefix.Length..].Trim('/');
+        var single = http.Request.Path.Value![$"/{name}".Length..].Trim('/');
         Check[] chosen = [.. checks.Where(c => single.Length == 0 ? !excluded.Contains(c.Name) : c.Name == single)];
         if (single.Length > 0 && chosen.Length == 0)
         {
@@ -132,17 +117,16 @@ public sealed class HealthChecks
             return;
         }
 
-        var lines = new List<string>();
+        var details = "";
         var healthy = true;
         foreach (var check in chosen)
         {
             var problem = await check.ProblemAsync(http.RequestAborted);
             healthy &= problem is null;
-            lines.Add(problem is null ? $"[+]{check.Name} ok" : $"[-]{check.Name} failed: {problem}");
+            details += problem is null ? $"[+]{check.Name} ok\n" : $"[-]{check.Name} failed: {problem}\n";
             HealthMetrics.Record(name, check.Name, problem is null);
         }
 
-        var details = string.Concat(lines.Select(l => l + "\n"));
         if (!healthy && failures.TryAcquire(out var suppressed))
             HealthLog.HealthCheckFailed(
                 logger,
@@ -151,18 +135,10 @@ public sealed class HealthChecks
                 StatusCodes.Status503ServiceUnavailable,
                 suppressed
             );
-        var verbose = http.Request.Query.ContainsKey("verbose");
-        await AnswerAsync(
-            http,
-            healthy,
-            (healthy, verbose) switch
-            {
-                (true, false) => "ok\n",
-                (true, true) => details + "ok\n",
-                // An empty line, as Go's http.Error has it.
-                _ => details + "\n",
-            }
-        );
+        if (healthy)
+            await AnswerAsync(http, healthy, http.Request.Query.ContainsKey("verbose") ? details + "ok\n" : "ok\n");
+        else // An empty line follows, as Go's http.Error has it.
+            await AnswerAsync(http, healthy, details + "\n");
     }
 
     /// <summary>As text, JSON as well: etcd leaves the type to Go, which finds text.</summary>

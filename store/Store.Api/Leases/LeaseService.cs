@@ -23,8 +23,9 @@ public sealed class LeaseService(MemberIdentity identity, INode loop, FairLimite
     public ValueTask<RpcResult> GrantAsync(LeaseGrantRequest request, RpcCall call)
     {
         // Chosen here and not at apply: every member must come to the same id.
-        if (request.ID == 0)
-            request.ID = NewId();
+        // Positive, as etcd's own are: some clients print ids as signed numbers.
+        while (request.ID == 0)
+            request.ID = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue;
         return loop.ProposeAsync(new() { LeaseGrant = request }, call, identity);
     }
 
@@ -136,17 +137,4 @@ public sealed class LeaseService(MemberIdentity identity, INode loop, FairLimite
     }
 
     ResponseHeader Header() => identity.Header(loop.View.Revision, loop.Status);
-
-    /// <summary>Positive, as etcd's own are: some clients print ids as signed numbers.</summary>
-    static long NewId()
-    {
-        Span<byte> bytes = stackalloc byte[8];
-        long id;
-        do
-        {
-            RandomNumberGenerator.Fill(bytes);
-            id = BitConverter.ToInt64(bytes) & long.MaxValue;
-        } while (id == 0);
-        return id;
-    }
 }

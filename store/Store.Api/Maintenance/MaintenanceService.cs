@@ -157,10 +157,9 @@ public sealed class MaintenanceService(
         var target = new NodeId(request.TargetID);
         if (!raft.Config.Voters.Contains(target))
             return StoreError.BadLeaderTransferee;
-        if (
-            target != identity.MemberId
-            && await loop.TransferLeadershipAsync(target, call.Aborted) is not StoreError.None and var error
-        )
+        var error =
+            target == identity.MemberId ? StoreError.None : await loop.TransferLeadershipAsync(target, call.Aborted);
+        if (error != StoreError.None)
             return error;
         return RpcResult.Of(new MoveLeaderResponse { Header = Header(loop.View, loop.Status) });
     }
@@ -178,11 +177,8 @@ public sealed class MaintenanceService(
         if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
         var cluster = loop.View.Cluster;
-        if (
-            (cancel ? Downgrades.CheckCancel(cluster) : Downgrades.Check(cluster, target))
-            is not StoreError.None
-                and var refused
-        )
+        var refused = cancel ? Downgrades.CheckCancel(cluster) : Downgrades.Check(cluster, target);
+        if (refused != StoreError.None)
             return refused;
         if (request.Action != DowngradeRequest.Types.DowngradeAction.Validate)
         {

@@ -5,21 +5,14 @@ namespace Store.Api.Watches;
 
 /// <summary>The process's one <see cref="WatchHub"/> and the lock around it. Held for in-memory work of microseconds
 /// only, but by threads that the system may stop meanwhile: the replica's never waits for it.</summary>
-public sealed class WatchFeed : IThreadPoolWorkItem
+/// <param name="newest">The newest published state. Read under the lock: an older one that came late would look like a
+/// state that was set back.</param>
+public sealed class WatchFeed(Func<(Revision Revision, IEventHistory History)> newest) : IThreadPoolWorkItem
 {
     readonly Lock gate = new();
     int announced;
     int streams;
-    readonly WatchHub hub;
-    readonly Func<(Revision Revision, IEventHistory History)> newest;
-
-    /// <param name="newest">The newest published state. Read under the lock: an older one that came late would look
-    /// like a state that was set back.</param>
-    public WatchFeed(Func<(Revision Revision, IEventHistory History)> newest)
-    {
-        this.newest = newest;
-        hub = new(newest().Revision);
-    }
+    readonly WatchHub hub = new(newest().Revision);
 
     /// <summary>The feed of a replica: follows every view that it publishes.</summary>
     public static WatchFeed Of(INode loop)

@@ -15,7 +15,6 @@ namespace Store.Api.Watches;
 /// </summary>
 sealed class WatchFrames(MemberIdentity identity) : IDisposable
 {
-    const int PrefixBytes = 5;
     const int VarintBytesMax = 10;
 
     // Field numbers and wire types in etcdserverpb.WatchResponse and mvccpb.Event.
@@ -89,11 +88,8 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
         Envelope(watchId, revision, raft, moreFollows: false).CalculateSize();
 
     /// <summary>What the event takes in a response, tag and length included.</summary>
-    public static int EventFieldBytes(in WatchEvent change, bool withPrevious)
-    {
-        var size = EventBytes(change, withPrevious);
-        return 1 + Varint.Size((ulong)size) + size;
-    }
+    public static int EventFieldBytes(in WatchEvent change, bool withPrevious) =>
+        FieldBytes(EventBytes(change, withPrevious));
 
     static int EventBytes(in WatchEvent change, bool withPrevious) =>
         (change.Stored.IsDelete ? 2 : 0)
@@ -112,11 +108,11 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     void WriteStart(WatchResponse response, long eventBytes)
     {
         var size = response.CalculateSize();
-        Reserve(PrefixBytes + size);
+        Reserve(GrpcFrame.PrefixBytes + size);
         buffer[length] = 0;
         BinaryPrimitives.WriteUInt32BigEndian(buffer.AsSpan(length + 1), checked((uint)(size + eventBytes)));
-        response.WriteTo(buffer.AsSpan(length + PrefixBytes, size));
-        length += PrefixBytes + size;
+        response.WriteTo(buffer.AsSpan(length + GrpcFrame.PrefixBytes, size));
+        length += GrpcFrame.PrefixBytes + size;
     }
 
     void WriteField(byte tag, ulong value)

@@ -108,16 +108,9 @@ sealed class WatchOutput(
 
     async ValueTask<bool> WriteFragmentsAsync(WatchAnswer answer, RaftStatus raft, CancellationToken cancellationToken)
     {
-        var sizes = answer
-            .Events!.Select(change => (long)WatchFrames.EventFieldBytes(change, answer.WithPrevious))
-            .ToArray();
-        foreach (
-            var fragment in WatchFragments.Cut(
-                frames.EnvelopeBytes(answer.WatchId, answer.Revision, raft),
-                sizes,
-                fragmentBytes
-            )
-        )
+        long[] sizes = [.. answer.Events!.Select(change => WatchFrames.EventFieldBytes(change, answer.WithPrevious))];
+        var envelopeBytes = frames.EnvelopeBytes(answer.WatchId, answer.Revision, raft);
+        foreach (var fragment in WatchFragments.Cut(envelopeBytes, sizes, fragmentBytes))
         {
             if (!await WriteEventsAsync(answer, fragment, raft, cancellationToken))
                 return false;
