@@ -16,5 +16,5 @@ public sealed record AuditLineLimits(int TextChars, int WrittenKeys, int ReadKey
     public static readonly AuditLineLimits Unauthorized = new(128, 4, 4, 256, 512);
 
     /// <summary>Truncated text ends with "...".</summary>
-    public string Shorten(string text) => AuditedRequest.Shorten(text, TextChars);
+    public string Shorten(string text) => text.Length <= TextChars ? text : text[..TextChars] + "...";
 }

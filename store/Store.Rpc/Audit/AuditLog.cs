@@ -16,12 +16,12 @@ namespace Store.Rpc.Audit;
 /// full log disk must not take the store down. A notice in the log and storecluster_audit_events_dropped_total report
 /// the number of dropped events.
 /// </remarks>
-public sealed class AuditLog : IAsyncDisposable
+public sealed class AuditLog : IDisposable
 {
     readonly QueuedOutput output;
     readonly TimeProvider time;
 
-    AuditLog(AuditLevel level, LogOutput output, TimeProvider time, MemoryBudget memory)
+    public AuditLog(AuditLevel level, LogOutput output, TimeProvider time, MemoryBudget memory)
     {
         (Level, this.time) = (level, time);
         this.output = new(output, (int)memory.AuditQueue, AuditMetrics.Dropped, dropped =>
@@ -45,9 +45,6 @@ public sealed class AuditLog : IAsyncDisposable
                 memory
             );
 
-    public static AuditLog To(AuditLevel level, LogOutput output, TimeProvider time) =>
-        new(level, output, time, MemoryBudget.Default);
-
     /// <inheritdoc cref="AuditedCall"/>
     public AuditedCall Begin(HttpContext http, bool isViaGateway = false, bool managesAuth = false)
     {
@@ -69,9 +66,5 @@ public sealed class AuditLog : IAsyncDisposable
     public void Flush() => output.Flush();
 
     /// <inheritdoc cref="QueuedOutput.Dispose"/>
-    public ValueTask DisposeAsync()
-    {
-        output.Dispose();
-        return ValueTask.CompletedTask;
-    }
+    public void Dispose() => output.Dispose();
 }

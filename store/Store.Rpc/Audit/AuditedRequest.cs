@@ -28,8 +28,6 @@ static class AuditedRequest
     /// <summary>Fields that hold what clients store, or what proves who they are.</summary>
     static readonly string[] Secret = ["value", "password", "hashedPassword"];
 
-    public static string Shorten(string text, int most = TextMax) => text.Length <= most ? text : text[..most] + "...";
-
     /// <param name="withNames">The request's string fields name users and roles.</param>
     public static void Write(
         Utf8JsonWriter json,

@@ -13,7 +13,8 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
     readonly GrpcMetrics? metrics;
     readonly Func<CancellationToken, ValueTask<RpcResult>> receive;
     readonly CancellationTokenSource ended;
-    readonly List<Ending> endings = [];
+    readonly List<(StoreError Reason, CancellationTokenRegistration Registration, CancellationToken Token)> endings =
+    [];
     readonly SemaphoreSlim receiving = new(1);
 
     /// <param name="receive">Reads the next request into the call, and runs the pipeline's stages on it.</param>
@@ -60,7 +61,7 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
 
     /// <summary>Ends the stream with this error when the token is canceled. Earlier reasons take precedence.</summary>
     public void EndWhen(StoreError reason, CancellationToken token) =>
-        endings.Add(new(reason, token.Register(ended.Cancel), token));
+        endings.Add((reason, token.Register(ended.Cancel), token));
 
     public Task EndAsync() => ended.CancelAsync();
 
@@ -103,10 +104,4 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
         receiving.Dispose();
         ended.Dispose();
     }
-
-    readonly record struct Ending(
-        StoreError Reason,
-        CancellationTokenRegistration Registration,
-        CancellationToken Token
-    );
 }

@@ -38,7 +38,7 @@ sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits bo
         if (problem is { } wrong)
             return wrong;
 
-        await using var call = InProcessCall.Start(http, grpc, method);
+        await using var call = new InProcessCall(http, grpc, method);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         var sending = SendAsync(http, call, requests, first, ended.Token);
         while (await call.SizeAsync() is { } bytes && await PassAsync(http, call, bytes, sendLine)) { }

@@ -32,7 +32,8 @@ sealed class InProcessCall
     readonly Pipe responses = new(new PipeOptions(useSynchronizationContext: false));
     readonly Task running;
 
-    InProcessCall(HttpContext outer, GrpcEndpoint grpc, RpcMethod method)
+    /// <summary>Starts the call.</summary>
+    public InProcessCall(HttpContext outer, GrpcEndpoint grpc, RpcMethod method)
     {
         aborted = CancellationTokenSource.CreateLinkedTokenSource(outer.RequestAborted);
         call = new(new DefaultHttpContext(Features(outer)), method) { IsViaGateway = true };
@@ -40,9 +41,6 @@ sealed class InProcessCall
         Address(call.Http.Request, outer.Request);
         running = RunAsync(grpc);
     }
-
-    public static InProcessCall Start(HttpContext outer, GrpcEndpoint grpc, RpcMethod method) =>
-        new(outer, grpc, method);
 
     /// <summary>Sends one message.</summary>
     public async ValueTask WriteAsync(IMessage request)
@@ -61,9 +59,11 @@ sealed class InProcessCall
         {
             var read = await responses.Reader.ReadAsync();
             var buffer = read.Buffer;
-            if (TryRead(ref buffer) is { } message)
+            if (GrpcFrame.PayloadBytes(buffer) is { } size && buffer.Length >= GrpcFrame.PrefixBytes + size)
             {
-                responses.Reader.AdvanceTo(buffer.Start);
+                var payload = buffer.Slice(GrpcFrame.PrefixBytes, size);
+                var message = call.Method.Descriptor.OutputType.Parser.ParseFrom(payload);
+                responses.Reader.AdvanceTo(payload.End);
                 return message;
             }
 
@@ -195,15 +195,6 @@ sealed class InProcessCall
         // Last: whatever the headers say, this is a call of gRPC, and checked and told as one.
         request.ContentType = GrpcHeaders.ContentType;
         request.Headers.TE = "trailers";
-    }
-
-    IMessage? TryRead(ref ReadOnlySequence<byte> buffer)
-    {
-        if (GrpcFrame.PayloadBytes(buffer) is not { } size || buffer.Length < GrpcFrame.PrefixBytes + size)
-            return null;
-        var message = call.Method.Descriptor.OutputType.Parser.ParseFrom(buffer.Slice(GrpcFrame.PrefixBytes, size));
-        buffer = buffer.Slice(GrpcFrame.PrefixBytes + size);
-        return message;
     }
 
     PipeReader IRequestBodyPipeFeature.Reader => requests.Reader;

@@ -68,7 +68,7 @@ public sealed class JsonGateway(MethodTable methods, GrpcEndpoint grpc, GatewayL
             return;
         }
 
-        await using var call = InProcessCall.Start(http, grpc, method);
+        await using var call = new InProcessCall(http, grpc, method);
         await requests.SendAsync(call, request, http.RequestAborted);
         var measured = await call.SizeAsync();
         using var held = await HoldAsync(http, measured);

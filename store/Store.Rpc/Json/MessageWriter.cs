@@ -93,17 +93,11 @@ public static class MessageWriter
             case bool flag:
                 json.WriteBooleanValue(flag);
                 break;
-            case long number:
-                json.WriteStringValue(number.ToString(CultureInfo.InvariantCulture));
+            case long or ulong:
+                json.WriteStringValue(Convert.ToString(value, CultureInfo.InvariantCulture));
                 break;
-            case ulong number:
-                json.WriteStringValue(number.ToString(CultureInfo.InvariantCulture));
-                break;
-            case int number:
-                json.WriteNumberValue(number);
-                break;
-            case uint number:
-                json.WriteNumberValue(number);
+            case int or uint:
+                json.WriteNumberValue(Convert.ToInt64(value, CultureInfo.InvariantCulture));
                 break;
             case Enum name:
                 WriteEnum(json, field.EnumType, Convert.ToInt32(name, CultureInfo.InvariantCulture));

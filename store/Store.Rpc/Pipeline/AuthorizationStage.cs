@@ -32,10 +32,9 @@ sealed class AuthorizationStage(AccessControl access, int requestBytesMax) : Rpc
             ? access.Recheck(call, required, response)
             : response;
 
-    async ValueTask<RpcResult> AuthorizeAsync(RpcCall call, RequiredAccess required) =>
-        call.Admit(await access.AuthorizeAsync(call.Http, call.Credentials, required))
-            is not StoreError.None
-                and var error
-            ? call.Method.Denial(error)
-            : default;
+    async ValueTask<RpcResult> AuthorizeAsync(RpcCall call, RequiredAccess required)
+    {
+        var error = call.Admit(await access.AuthorizeAsync(call.Http, call.Credentials, required));
+        return error == StoreError.None ? default : call.Method.Denial(error);
+    }
 }

@@ -103,7 +103,7 @@ public static class StoreProcess
         var tls = TlsStartup.ForClients(options, TimeProvider.System, logger);
         MetricRegistration.RegisterAll(options.FeatureGates);
         using var traces = OtlpTraces.Start(options.Traces, ServerVersion.Etcd);
-        await using var audit = AuditLog.Open(options.Audit, TimeProvider.System, options.Memory);
+        using var audit = AuditLog.Open(options.Audit, TimeProvider.System, options.Memory);
         if (audit is not null)
             ProcessExit.FlushOnCrash(audit.Flush);
         var listeners = new ListenerOptions(

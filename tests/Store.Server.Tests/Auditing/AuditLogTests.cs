@@ -198,7 +198,7 @@ public sealed class AuditLogTests : IDisposable
     {
         using var output = new HangingOutput();
         var line = Encoding.UTF8.GetBytes(new string('x', (1 << 20) - 1) + "\n");
-        await using (var log = AuditLog.To(AuditLevel.Metadata, output, TimeProvider.System))
+        using (var log = new AuditLog(AuditLevel.Metadata, output, TimeProvider.System, MemoryBudget.Default))
         {
             log.Add("first\n"u8);
             await output.Hanging.Task.WaitAsync(Token);
