@@ -96,9 +96,7 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, boo
         else
         {
             var body = call.Http.Response.BodyWriter;
-            var prefix = new byte[GrpcFrame.PrefixBytes];
-            BinaryPrimitives.WriteInt32BigEndian(prefix.AsSpan(1), response.CalculateSize() + changes.WrittenCount);
-            body.Write(prefix);
+            GrpcFrame.WritePrefix(body, response.CalculateSize() + changes.WrittenCount);
             response.WriteTo(body);
             body.Write(changes.WrittenSpan);
             if (!await timeout.FlushAsync(body, call.Aborted))

@@ -16,20 +16,13 @@ namespace Store.Rpc.Audit;
 /// full log disk must not take the store down. A notice in the log and storecluster_audit_events_dropped_total report
 /// the number of dropped events.
 /// </remarks>
-public sealed class AuditLog : IDisposable
+public sealed class AuditLog(AuditLevel level, LogOutput target, TimeProvider time, MemoryBudget memory) : IDisposable
 {
-    readonly QueuedOutput output;
-    readonly TimeProvider time;
+    readonly QueuedOutput output = new(target, (int)memory.AuditQueue, AuditMetrics.Dropped, dropped =>
+        Encoding.UTF8.GetBytes($"{{\"time\":\"{time.GetUtcNow():O}\",\"dropped\":{dropped}}}\n")
+    );
 
-    public AuditLog(AuditLevel level, LogOutput output, TimeProvider time, MemoryBudget memory)
-    {
-        (Level, this.time) = (level, time);
-        this.output = new(output, (int)memory.AuditQueue, AuditMetrics.Dropped, dropped =>
-            Encoding.UTF8.GetBytes($"{{\"time\":\"{Now:O}\",\"dropped\":{dropped}}}\n")
-        );
-    }
-
-    public AuditLevel Level { get; }
+    public AuditLevel Level => level;
 
     /// <summary>Null where there is to be none.</summary>
     /// <exception cref="ConfigurationException">The file cannot be written.</exception>

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Grpc.Core;
 using LocalCluster;
+using Store.Node.Memory;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Audit;
 using Store.Telemetry.Logging;
