@@ -20,6 +20,7 @@ public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
 {
     /// <summary>Anybody may ask, and as often as they like.</summary>
     readonly TokenBucket failures = TokenBucket.ForLogLines(TimeProvider.System);
+
     Check Serializable => new("serializable_read", _ => new(SerializableProblem()));
 
     Check[] Ready =>

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
-using Google.Protobuf;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Grpc.Core;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Calls;

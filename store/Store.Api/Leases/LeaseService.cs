@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
-using Grpc.Core;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Calls;

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Grpc.Core;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Calls;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Google.Protobuf;
 using Grpc.Core;
 using Store.Protocol.Backup;
 using Store.Rpc.Calls;

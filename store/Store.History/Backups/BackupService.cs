@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Grpc.Core;
 using Store.Api.Maintenance;
 using Store.Node.Replication;
 using Store.Node.Versioning;

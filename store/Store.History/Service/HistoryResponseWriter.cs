@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Store.History.Kubernetes;

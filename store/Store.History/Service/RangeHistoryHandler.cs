@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Store.Protocol.History;
 using Store.Rpc.Calls;
+using Store.Rpc.Wire;
 using Store.State;
 
 namespace Store.History.Service;

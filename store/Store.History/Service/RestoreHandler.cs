@@ -4,6 +4,7 @@ using Store.History.Backups;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
 using Store.Rpc.Calls;
+using Store.Rpc.Wire;
 using Store.State;
 
 namespace Store.History.Service;
