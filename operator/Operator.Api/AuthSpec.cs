@@ -17,12 +17,10 @@ public sealed record AuthSpec
 
 public sealed record SecretKeyReference
 {
-    [JsonPropertyName("name")]
     [Doc("Name of a Secret in the same namespace.")]
     [Pattern(Patterns.ObjectName, "payments", MaxLength = 253)]
     public required string Name { get; init; }
 
-    [JsonPropertyName("key")]
     [Doc("Key of its data.")]
     [Default("password")]
     [Pattern(Patterns.DataKey, "password", MaxLength = 253)]

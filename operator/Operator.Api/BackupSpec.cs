@@ -21,7 +21,6 @@ public sealed record BackupSpec
 {
     public const int DefaultRecoveryPointSeconds = 300;
 
-    [JsonPropertyName("target")]
     [Doc("Where backups are kept. Clusters may share one: each has a folder of its own there.")]
     public required BackupTargetSpec Target { get; init; }
 
@@ -34,14 +33,12 @@ public sealed record BackupSpec
     )]
     public BackupKeyReference? EncryptionKeySecret { get; init; }
 
-    [JsonPropertyName("unencrypted")]
     [Doc(
         "Keep backups in clear where encryptionKeySecretRef is absent: whoever reads the location reads the"
             + " data, and whoever writes there can forge it."
     )]
     public bool Unencrypted { get; init; }
 
-    [JsonPropertyName("fullIntervalSeconds")]
     [Doc(
         "From one full backup to the next, whoever had it taken; 21600 (6 hours) when absent. With a"
             + " StoreBackupSchedule for each night, 90000 leaves full backups to that."
@@ -49,12 +46,10 @@ public sealed record BackupSpec
     [Range(1, Limits.MaxSeconds)]
     public int? FullIntervalSeconds { get; init; }
 
-    [JsonPropertyName("deltaIntervalSeconds")]
     [Doc("How far backups may lag behind the writes between full ones; 2 when absent.")]
     [Range(1, Limits.MaxSeconds)]
     public int? DeltaIntervalSeconds { get; init; }
 
-    [JsonPropertyName("recoveryPointSeconds")]
     [Doc(
         "How old the newest verified recoverable moment may be. BackupReady is False beyond it. At least 60,"
             + " as what changes without a write is stored every 30 s. The chart's alert StoreBackupTooOld tells of it"
@@ -64,18 +59,15 @@ public sealed record BackupSpec
     [Range(60, Limits.MaxSeconds)]
     public int RecoveryPointSeconds { get; init; } = DefaultRecoveryPointSeconds;
 
-    [JsonPropertyName("retention")]
     [Doc(
         "What is kept. everyMomentDays: 30 is CloudNativePG's retentionPolicy 30d; with hourly, daily and weekly: 0"
             + " beside it nothing older is kept. What is absent keeps the agent's own default."
     )]
     public BackupRetentionSpec? Retention { get; init; }
 
-    [JsonPropertyName("drill")]
     [Doc("Restoring the newest backup for practice.")]
     public BackupDrillSpec? Drill { get; init; }
 
-    [JsonPropertyName("resources")]
     [Doc(
         "CPU and memory of the agent in each member's pod. Defaults apply to a resource that has neither a request"
             + " nor a limit: a tenth of the member's CPU request, a quarter of its CPU limit, a request of 64Mi, and"
@@ -83,7 +75,6 @@ public sealed record BackupSpec
     )]
     public ResourcesSpec? Resources { get; init; }
 
-    [JsonPropertyName("scratchSize")]
     [Doc(
         "Most that the agent takes of the node's disk for unfinished backups and drills, such as 20Gi; eight"
             + " times server.quota when absent. They need up to four times the size of the store. A backup that"
@@ -95,7 +86,6 @@ public sealed record BackupSpec
 
 public sealed record BackupRetentionSpec
 {
-    [JsonPropertyName("everyMomentDays")]
     [Doc(
         "Any moment of so many days before the newest backup can be restored, however many full backups there"
             + " are; 6 when absent, and 0 when only hourly is given."
@@ -103,7 +93,6 @@ public sealed record BackupRetentionSpec
     [Range(0, 100000)]
     public int? EveryMomentDays { get; init; }
 
-    [JsonPropertyName("hourly")]
     [Doc(
         "Of so many hours that have one the newest full backup, and any moment since the first of these hours;"
             + " 24 when absent. With a full backup every 6 hours these are 6 days, and more full backups make it"
@@ -112,17 +101,14 @@ public sealed record BackupRetentionSpec
     [Range(0, 100000)]
     public int? Hourly { get; init; }
 
-    [JsonPropertyName("daily")]
     [Doc("Of so many days the newest full backup, which is a single moment; 7 when absent.")]
     [Range(0, 100000)]
     public int? Daily { get; init; }
 
-    [JsonPropertyName("weekly")]
     [Doc("Of so many weeks the newest full backup; 5 when absent.")]
     [Range(0, 100000)]
     public int? Weekly { get; init; }
 
-    [JsonPropertyName("minimum")]
     [Doc("So many full backups are kept however old they are; 2 when absent.")]
     [Range(1, 100000)]
     public int? Minimum { get; init; }
@@ -133,7 +119,6 @@ public sealed record BackupDrillSpec
     public const string Automatic = "Automatic",
         None = "None";
 
-    [JsonPropertyName("mode")]
     [Doc(
         "Automatic: the newest backup is restored from time to time into a scratch folder, opened and compared"
             + " with the member. None: it is not."
@@ -142,7 +127,6 @@ public sealed record BackupDrillSpec
     [OneOf(Automatic, None)]
     public string Mode { get; init; } = Automatic;
 
-    [JsonPropertyName("intervalSeconds")]
     [Doc("How often; 604800 (a week) when absent.")]
     [Range(1, Limits.MaxSeconds)]
     public int? IntervalSeconds { get; init; }
@@ -151,12 +135,10 @@ public sealed record BackupDrillSpec
 /// <summary>A <see cref="SecretKeyReference"/> but for the default, which a schema has by type.</summary>
 public sealed record BackupKeyReference
 {
-    [JsonPropertyName("name")]
     [Doc("Name of a Secret in the same namespace.")]
     [Pattern(Patterns.ObjectName, "payments", MaxLength = 253)]
     public required string Name { get; init; }
 
-    [JsonPropertyName("key")]
     [Doc("Key of its data.")]
     [Default("key")]
     [Pattern(Patterns.DataKey, "key", MaxLength = 253)]

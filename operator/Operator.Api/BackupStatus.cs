@@ -6,11 +6,9 @@ namespace Operator.Api;
 /// <summary>What the agents found at the location when they looked last. The conditions judge it.</summary>
 public sealed record BackupStatus
 {
-    [JsonPropertyName("location")]
     [Doc("Where backups are kept.")]
     public string? Location { get; init; }
 
-    [JsonPropertyName("publicKey")]
     [Doc(
         "Backups are encrypted for this public key, and only who has its private key can restore them: the"
             + " first 16 digits that openssl pkey -in FILE -pubout -outform DER | sha256sum prints. Absent where one"
@@ -18,7 +16,6 @@ public sealed record BackupStatus
     )]
     public string? PublicKey { get; init; }
 
-    [JsonPropertyName("recoverableFrom")]
     [Doc("Every moment since can be restored, until recoverableUntil.")]
     public DateTime? RecoverableFrom { get; init; }
 
@@ -26,87 +23,69 @@ public sealed record BackupStatus
     [Doc("What can be restored of before: single moments, oldest first. The last hundred of them.")]
     public IReadOnlyList<OlderMomentsStatus>? Older { get; init; }
 
-    [JsonPropertyName("recoverableUntil")]
     [Doc(
         "Everything that was acknowledged before can be restored. By itself it is written when it has moved by"
             + " half of spec.backup.recoveryPointSeconds; the agents' metrics have it to the second."
     )]
     public DateTime? RecoverableUntil { get; init; }
 
-    [JsonPropertyName("recoverableRevision")]
     [Doc("The revision that goes with it.")]
     public long? RecoverableRevision { get; init; }
 
-    [JsonPropertyName("fulls")]
     [Doc("Full backups that are there.")]
     public int? Fulls { get; init; }
 
-    [JsonPropertyName("lastFull")]
     [Doc("The newest full backup.")]
     public FullBackupStatus? LastFull { get; init; }
 
-    [JsonPropertyName("lastDrill")]
     [Doc("The last time that a backup was restored for practice.")]
     public DrillStatus? LastDrill { get; init; }
 
-    [JsonPropertyName("lastPassedDrill")]
     [Doc("When a drill last passed.")]
     public DateTime? LastPassedDrill { get; init; }
 }
 
 public sealed record OlderMomentsStatus
 {
-    [JsonPropertyName("from")]
     [Doc("The moment, or the first of several.")]
     public required DateTime From { get; init; }
 
-    [JsonPropertyName("until")]
     [Doc("Every moment up to this one can be restored, too; absent for a single one.")]
     public DateTime? Until { get; init; }
 }
 
 public sealed record FullBackupStatus
 {
-    [JsonPropertyName("id")]
     [Doc("Its name at the location.")]
     public required string Id { get; init; }
 
-    [JsonPropertyName("revision")]
     [Doc("The revision that it holds.")]
     public long Revision { get; init; }
 
-    [JsonPropertyName("time")]
     [Doc("The moment that it holds.")]
     public DateTime Time { get; init; }
 
-    [JsonPropertyName("bytes")]
     [Doc("Bytes of its content.")]
     public long Bytes { get; init; }
 
-    [JsonPropertyName("storedBytes")]
     [Doc("Bytes that are stored of it, compressed.")]
     public long StoredBytes { get; init; }
 }
 
 public sealed record DrillStatus
 {
-    [JsonPropertyName("time")]
     [Doc("When it was.")]
     public DateTime Time { get; init; }
 
-    [JsonPropertyName("passed")]
     [Doc("Whether the backup was restored, opened, and found to be what the member had.")]
     public bool Passed { get; init; }
 
-    [JsonPropertyName("revision")]
     [Doc("The revision that was restored.")]
     public long Revision { get; init; }
 
-    [JsonPropertyName("seconds")]
     [Doc("How long it took.")]
     public long Seconds { get; init; }
 
-    [JsonPropertyName("message")]
     [Doc("What was wrong, or was not tried; absent when there is nothing to say.")]
     public string? Message { get; init; }
 }

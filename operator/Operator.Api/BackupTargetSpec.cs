@@ -10,15 +10,12 @@ namespace Operator.Api;
 )]
 public sealed record BackupTargetSpec
 {
-    [JsonPropertyName("s3")]
     [Doc("A bucket of S3, or of a server that speaks like it.")]
     public S3TargetSpec? S3 { get; init; }
 
-    [JsonPropertyName("azure")]
     [Doc("A container of Azure Blob Storage.")]
     public AzureTargetSpec? Azure { get; init; }
 
-    [JsonPropertyName("volume")]
     [Doc("A volume that every member mounts.")]
     public VolumeTargetSpec? Volume { get; init; }
 
@@ -28,12 +25,10 @@ public sealed record BackupTargetSpec
 
 public sealed record S3TargetSpec
 {
-    [JsonPropertyName("bucket")]
     [Doc("Name of the bucket. It has to be there.")]
     [Pattern("^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$", "backups", MaxLength = 63)]
     public required string Bucket { get; init; }
 
-    [JsonPropertyName("prefix")]
     [Doc("The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.")]
     [Pattern(Patterns.ObjectPrefix, "backups/payments", MaxLength = 512)]
     public string? Prefix
@@ -42,7 +37,6 @@ public sealed record S3TargetSpec
         init => field = BackupTargetSpec.Normalize(value);
     }
 
-    [JsonPropertyName("endpoint")]
     [Doc("URL of the server, such as http://minio.example:9000; Amazon's own when absent.")]
     [Pattern($"^({Patterns.Origin}/?)?$", "https://minio.example:9000", MaxLength = 253)]
     public string? Endpoint
@@ -51,7 +45,6 @@ public sealed record S3TargetSpec
         init => field = BackupTargetSpec.Normalize(value);
     }
 
-    [JsonPropertyName("region")]
     [Doc("Region of the bucket; us-east-1 when absent.")]
     [Pattern("^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$", "eu-west-1", MaxLength = 63)]
     public string? Region
@@ -60,7 +53,6 @@ public sealed record S3TargetSpec
         init => field = BackupTargetSpec.Normalize(value);
     }
 
-    [JsonPropertyName("pathStyle")]
     [Doc("The bucket in the path and not in the host's name, as most servers other than Amazon's want it.")]
     public bool PathStyle { get; init; }
 
@@ -79,7 +71,6 @@ public sealed record S3TargetSpec
     )]
     public AuthorityReference? Authority { get; init; }
 
-    [JsonPropertyName("serverSideEncryption")]
     [Doc("What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.")]
     public ServerSideEncryptionSpec? ServerSideEncryption { get; init; }
 }
@@ -90,7 +81,6 @@ public sealed record ServerSideEncryptionSpec
     public const string Aes = "AES256",
         Kms = "aws:kms";
 
-    [JsonPropertyName("algorithm")]
     [Doc("In S3's words: AES256 with the server's own key, aws:kms with one of its key management.")]
     [OneOf(Aes, Kms)]
     public required string Algorithm { get; init; }
@@ -103,12 +93,10 @@ public sealed record ServerSideEncryptionSpec
 
 public sealed record AzureTargetSpec
 {
-    [JsonPropertyName("container")]
     [Doc("Name of the container. It has to be there.")]
     [Pattern("^[a-z0-9](-?[a-z0-9])*$", "backups", MaxLength = 63)]
     public required string Container { get; init; }
 
-    [JsonPropertyName("prefix")]
     [Doc("The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.")]
     [Pattern(Patterns.ObjectPrefix, "backups/payments", MaxLength = 512)]
     public string? Prefix
@@ -117,12 +105,10 @@ public sealed record AzureTargetSpec
         init => field = BackupTargetSpec.Normalize(value);
     }
 
-    [JsonPropertyName("account")]
     [Doc("The storage account, unless the credentials name it.")]
     [Pattern("^[a-z0-9]+$", "payments", MaxLength = 24)]
     public string? Account { get; init; }
 
-    [JsonPropertyName("endpoint")]
     [Doc(
         "URL of the account's blob service, for emulators and other clouds;"
             + " https://ACCOUNT.blob.core.windows.net when absent."
@@ -144,7 +130,6 @@ public sealed record AzureTargetSpec
 
 public sealed record VolumeTargetSpec
 {
-    [JsonPropertyName("claimName")]
     [Doc("A volume claim in the same namespace, ReadWriteMany where members are on several nodes.")]
     [Pattern(Patterns.ObjectName, "backups", MaxLength = 253)]
     public required string ClaimName { get; init; }

@@ -7,7 +7,6 @@ namespace Operator.Api;
 [Cel("!has(self.restore) || !has(self.etcd)", "a cluster begins with one of restore and etcd")]
 public sealed record BootstrapSpec
 {
-    [JsonPropertyName("restore")]
     [Doc("Begin with what was backed up. Empty when absent.")]
     [Cel(
         "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef)"
@@ -35,11 +34,9 @@ public sealed record BootstrapSpec
     )]
     public RestoreSpec? Restore { get; init; }
 
-    [JsonPropertyName("etcd")]
     [Doc("Begin as a copy of a running etcd, follow it, and take its place when told to.")]
     public EtcdSourceSpec? Etcd { get; init; }
 
-    [JsonPropertyName("ignoreVolumesOf")]
     [Doc(
         "Store ids (status.keptVolumes.clusterID), such as 8e9e05c52164694d, of clusters whose volumes are"
             + " kept and not used. Without it, a StoreCluster that is applied again goes on with the volumes that"
@@ -67,7 +64,6 @@ public sealed record BootstrapSpec
 )]
 public sealed record RestoreSpec
 {
-    [JsonPropertyName("backupRef")]
     [Doc(
         "The simplest way to copy a cluster: any StoreBackup of it, in the same namespace. It says where the backups"
             + " are and what they are encrypted with, also when its StoreCluster is gone. What it holds is restored"
@@ -80,11 +76,9 @@ public sealed record RestoreSpec
     [JsonIgnore]
     public string? Backup => BackupRef?.Name;
 
-    [JsonPropertyName("from")]
     [Doc("Where the backups are, when no StoreBackup is named.")]
     public BackupTargetSpec? From { get; init; }
 
-    [JsonPropertyName("snapshot")]
     [Doc("A file that etcdctl snapshot save wrote, of etcd or of this store, instead of backups.")]
     public SnapshotSpec? Snapshot { get; init; }
 
@@ -104,7 +98,6 @@ public sealed record RestoreSpec
     [Pattern(Patterns.ClusterId, "8e9e05c52164694d", MaxLength = 16)]
     public string? BackupSetId { get; init; }
 
-    [JsonPropertyName("time")]
     [Doc(
         "The state of this moment, with its zone, such as 2026-11-27T20:34:00Z, and nothing that was written"
             + " later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
@@ -113,7 +106,6 @@ public sealed record RestoreSpec
     [Timestamp]
     public string? Time { get; init; }
 
-    [JsonPropertyName("revision")]
     [Doc("The state of this revision, such as 120000.")]
     [Range(1, 9_000_000_000_000_000_000)]
     public long? Revision { get; init; }

@@ -6,7 +6,6 @@ namespace Operator.Api;
 /// <summary>A running etcd whose place the cluster takes.</summary>
 public sealed record EtcdSourceSpec
 {
-    [JsonPropertyName("endpoints")]
     [Doc(
         "Client URLs of its members, such as https://etcd-0.etcd.shop.svc:2379. While one does not answer, the"
             + " next is asked."
@@ -23,7 +22,6 @@ public sealed record EtcdSourceSpec
     )]
     public LocalReference? CredentialsSecret { get; init; }
 
-    [JsonPropertyName("switchOver")]
     [Doc(
         "False copies etcd, follows its writes, and serves nobody. True has etcd take no more writes, copies"
             + " the rest, and serves. That takes seconds once Ready is True."

@@ -10,19 +10,15 @@ public sealed record EtcdStatus
     [Doc("The id (hexadecimal) of the etcd that is copied.")]
     public string? ClusterId { get; init; }
 
-    [JsonPropertyName("revision")]
     [Doc("The revision that etcd is at.")]
     public long? Revision { get; init; }
 
-    [JsonPropertyName("copiedRevision")]
     [Doc("The revision that the copy is at; absent until there is one.")]
     public long? CopiedRevision { get; init; }
 
-    [JsonPropertyName("lagRevisions")]
     [Doc("Revisions that the copy has yet to take over.")]
     public long? LagRevisions { get; init; }
 
-    [JsonPropertyName("lagSeconds")]
     [Doc("The copy has everything that was written longer ago than this.")]
     public long? LagSeconds { get; init; }
 

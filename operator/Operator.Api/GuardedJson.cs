@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -10,6 +11,14 @@ namespace Operator.Api;
 public static class GuardedJson
 {
     public static readonly JsonSerializerOptions Options = MakeOptions();
+
+    /// <summary>The serialized properties of a type. A name is the property's in camel case, unless
+    /// <see cref="JsonPropertyNameAttribute"/> gives another.</summary>
+    public static IEnumerable<(string Name, PropertyInfo Property)> FieldsOf(Type type) =>
+        Options
+            .GetTypeInfo(type)
+            .Properties.Where(field => field is { Get: not null, IsExtensionData: false })
+            .Select(field => (field.Name, (PropertyInfo)field.AttributeProvider!));
 
     /// <summary>KubernetesClient's own, with quantities that are looked at before they are computed, and without nulls
     /// where there has to be something.</summary>

@@ -4,6 +4,8 @@ using Operator.Api.Schema;
 namespace Operator.Api;
 
 /// <summary>What is written before the effect that it stands for, and read by nobody but the operator.</summary>
+/// <remarks>The CRD does not list these fields, so they and their types spell out every JSON name: renaming a property
+/// must not lose an operation that is in progress.</remarks>
 public sealed record JournalStatus
 {
     [JsonPropertyName("clusterToken")]

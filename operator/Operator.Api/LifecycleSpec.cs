@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Operator.Api.Schema;
 
 namespace Operator.Api;
@@ -8,7 +7,6 @@ public sealed record DisruptionSpec
     public const string Quorum = "Quorum",
         None = "None";
 
-    [JsonPropertyName("budget")]
     [Doc("Quorum keeps a PodDisruptionBudget that lets no drain take the quorum; None keeps none.")]
     [Default(Quorum)]
     [OneOf(Quorum, None)]
@@ -23,7 +21,6 @@ public sealed record UpdateSpec
     public const string Retry = "Retry";
     public const string Rollback = "Rollback";
 
-    [JsonPropertyName("order")]
     [Doc(
         "SafeFirst restarts followers, the youngest first, and the leader last; ByNumber goes from the oldest"
             + " member to the youngest. A stuck member always comes first."
@@ -32,26 +29,22 @@ public sealed record UpdateSpec
     [OneOf(SafeFirst, ByNumber)]
     public string Order { get; init; } = SafeFirst;
 
-    [JsonPropertyName("windows")]
     [Doc(
         "When members that serve may be restarted or replaced for a change of the spec; at any time when"
             + " absent. An update that has begun goes on in the next window. Repairs and a StoreRestore do not wait."
     )]
     public IReadOnlyList<UpdateWindowSpec>? Windows { get; init; }
 
-    [JsonPropertyName("soakSeconds")]
     [Doc("How long a restarted member must serve before the next is restarted.")]
     [Default(5)]
     [Range(0, 3600)]
     public int SoakSeconds { get; init; } = 5;
 
-    [JsonPropertyName("memberTimeoutSeconds")]
     [Doc("How long a restarted member may take to serve before the update counts as failed.")]
     [Default(600)]
     [Range(30, 86400)]
     public int MemberTimeoutSeconds { get; init; } = 600;
 
-    [JsonPropertyName("onFailure")]
     [Doc(
         "After memberTimeoutSeconds: Pause leaves the member as it is until the spec changes, Retry restarts"
             + " it, Rollback brings back the last template from which all members served."
@@ -63,7 +56,6 @@ public sealed record UpdateSpec
 
 public sealed record UpdateWindowSpec
 {
-    [JsonPropertyName("schedule")]
     [Doc(
         "When it opens, as in a CronJob: minute, hour, day of month, month and day of week, such as 0 2 * * 6"
             + " for Saturdays at two."
@@ -72,14 +64,12 @@ public sealed record UpdateWindowSpec
     [Cron]
     public required string Schedule { get; init; }
 
-    [JsonPropertyName("timeZone")]
     [Doc("Where the schedule's hours are told, by its IANA name, such as Europe/Lisbon.")]
     [Default("UTC")]
     [Pattern(Patterns.TimeZone, "Europe/Lisbon", MaxLength = 64)]
     [TimeZone]
     public string TimeZone { get; init; } = "UTC";
 
-    [JsonPropertyName("durationSeconds")]
     [Doc("How long it stays open, such as 7200.")]
     [Range(60, 604800)]
     public required int DurationSeconds { get; init; }
@@ -90,19 +80,16 @@ public sealed record HealingSpec
     public const string Automatic = "Automatic",
         Manual = "Manual";
 
-    [JsonPropertyName("mode")]
     [Doc("Automatic replaces members that are gone; with Manual status names them and a person removes them.")]
     [Default(Automatic)]
     [OneOf(Automatic, Manual)]
     public string Mode { get; init; } = Automatic;
 
-    [JsonPropertyName("diskLostAfterSeconds")]
     [Doc("How long a member whose disk is empty or lost is left before it is replaced.")]
     [Default(0)]
     [Range(0, 86400)]
     public int DiskLostAfterSeconds { get; init; }
 
-    [JsonPropertyName("nodeLostAfterSeconds")]
     [Doc(
         "How long a member whose node does not come back is left before it is replaced, from when Kubernetes"
             + " calls its pod unready."

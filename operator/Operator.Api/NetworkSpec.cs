@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Operator.Api.Schema;
 
 namespace Operator.Api;
@@ -11,7 +10,6 @@ public sealed record NetworkSpec
         Managed = "Managed",
         None = "None";
 
-    [JsonPropertyName("policy")]
     [Doc(
         "Managed keeps a NetworkPolicy: members alone reach the peers' port, the operator and Prometheus those"
             + " for metrics and backups, and clients the clients' port. None creates no NetworkPolicy."
@@ -20,7 +18,6 @@ public sealed record NetworkSpec
     [OneOf(Managed, None)]
     public string Policy { get; init; } = Managed;
 
-    [JsonPropertyName("clients")]
     [Doc(
         "Who reaches the clients' port: pods of this namespace, or everybody. Auto is everybody where clients"
             + " have to prove who they are (tls.client in mode Mutual, or auth) or the Service is reached from"
@@ -30,7 +27,6 @@ public sealed record NetworkSpec
     [OneOf(Auto, Namespace, Everywhere)]
     public string Clients { get; init; } = Auto;
 
-    [JsonPropertyName("clientNamespaces")]
     [Doc("More namespaces whose pods reach the clients' port, such as name: payments.")]
     [ListMap("name")]
     public IReadOnlyList<NamespaceReference>? ClientNamespaces { get; init; }
@@ -38,7 +34,6 @@ public sealed record NetworkSpec
 
 public sealed record NamespaceReference
 {
-    [JsonPropertyName("name")]
     [Doc("Name of the namespace.")]
     [Pattern(Patterns.NamespaceName, "payments", MaxLength = 63)]
     public required string Name { get; init; }

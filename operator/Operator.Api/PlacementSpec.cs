@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Operator.Api.Schema;
 
 namespace Operator.Api;
@@ -13,12 +12,10 @@ public sealed record SpreadSpec
     public const string Zone = "topology.kubernetes.io/zone",
         Node = "kubernetes.io/hostname";
 
-    [JsonPropertyName("key")]
     [Doc("The nodes' label, such as topology.kubernetes.io/zone, kubernetes.io/hostname or example.com/rack.")]
     [Pattern(LabelText.Name, "topology.kubernetes.io/zone", MaxLength = 317)]
     public required string Key { get; init; }
 
-    [JsonPropertyName("mode")]
     [Doc(
         "Preferred spreads evenly where it can. Required leaves a member unscheduled rather than make one zone"
             + " two members richer than another, or put two onto one node. None does not care."

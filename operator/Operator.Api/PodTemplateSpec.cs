@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using k8s.Models;
 using Operator.Api.Schema;
 
@@ -8,11 +7,9 @@ namespace Operator.Api;
 /// depends on are protected by <see cref="PodTemplateRules"/>.</summary>
 public sealed record PodTemplateSpec
 {
-    [JsonPropertyName("metadata")]
     [Doc("Labels and annotations of the pods.")]
     public PodMetadataSpec? Metadata { get; init; }
 
-    [JsonPropertyName("spec")]
     [Doc(
         "A Kubernetes PodSpec, such as nodeSelector: {disk: ssd}; see kubectl explain pod.spec. It is merged over the"
             + " operator's like a strategic merge patch. The containers store and backup-agent and the init containers"
@@ -24,12 +21,10 @@ public sealed record PodTemplateSpec
 
 public sealed record PodMetadataSpec
 {
-    [JsonPropertyName("labels")]
     [Doc("Additional labels of the pods, such as team: payments. The operator's own labels cannot be set.")]
     [Cel(LabelText.UserKeys, LabelText.UserKeysMessage)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
-    [JsonPropertyName("annotations")]
     [Doc("Additional annotations of the pods, such as example.com/owner: payments.")]
     [Cel(LabelText.UserKeys, LabelText.UserKeysMessage)]
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }

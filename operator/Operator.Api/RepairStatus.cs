@@ -34,19 +34,15 @@ public sealed record RepairStatus
 /// <summary>What a member has while there is no quorum.</summary>
 public sealed record SurvivorStatus
 {
-    [JsonPropertyName("name")]
     [Doc("Name of the member.")]
     public required string Name { get; init; }
 
-    [JsonPropertyName("term")]
     [Doc("Raft's term that it has seen.")]
     public long Term { get; init; }
 
-    [JsonPropertyName("index")]
     [Doc("The last entry of the log that it has applied.")]
     public long Index { get; init; }
 
-    [JsonPropertyName("revision")]
     [Doc("The newest revision that it holds.")]
     public long Revision { get; init; }
 

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Operator.Api.Schema;
 
 namespace Operator.Api;
@@ -16,17 +15,14 @@ namespace Operator.Api;
 )]
 public sealed record ServerSpec
 {
-    [JsonPropertyName("heartbeatIntervalMs")]
     [Doc("Milliseconds between the leader's heartbeats; 100 when absent. About the round trip between members.")]
     [Range(10, 10000)]
     public int? HeartbeatIntervalMs { get; init; }
 
-    [JsonPropertyName("electionTimeoutMs")]
     [Doc("Milliseconds without a heartbeat after which a follower stands for election; 1000 when absent.")]
     [Range(50, 50000)]
     public int? ElectionTimeoutMs { get; init; }
 
-    [JsonPropertyName("quota")]
     [Doc(
         "Live bytes above which writes are refused with NOSPACE, such as 4Gi; when absent the store's 2Gi, or"
             + " half of a volume that is smaller than 4Gi. At most four fifths of the volume."
@@ -34,29 +30,24 @@ public sealed record ServerSpec
     [Size("1Mi", "4Gi")]
     public Quantity? Quota { get; init; }
 
-    [JsonPropertyName("autoCompaction")]
     [Doc(
         "Automatic compaction. By default, one hour of history is kept, or twice backup.deltaIntervalSeconds if"
             + " that is longer."
     )]
     public AutoCompactionSpec? AutoCompaction { get; init; }
 
-    [JsonPropertyName("snapshotCatchUpEntries")]
     [Doc("Log entries kept for followers that lag; who needs older ones gets a snapshot. Example: 5000.")]
     [Range(100, 10000000)]
     public int? SnapshotCatchUpEntries { get; init; }
 
-    [JsonPropertyName("maxRequestSize")]
     [Doc("Largest request that is accepted, such as 4Mi; the store's 1.5Mi when absent.")]
     [Size("1Ki", "4Mi")]
     public Quantity? MaxRequestSize { get; init; }
 
-    [JsonPropertyName("maxTxnOps")]
     [Doc("Most operations in one transaction; 128 when absent.")]
     [Range(1, 100000)]
     public int? MaxTxnOps { get; init; }
 
-    [JsonPropertyName("extraArgs")]
     [Doc(
         "More flags of the store, such as --max-concurrent-streams=100. Flags that the operator sets, or that"
             + " have a field, are refused. One that the store does not know stops the update at the first member."
@@ -65,7 +56,6 @@ public sealed record ServerSpec
     [ReservedFlags(EachItem = true)]
     public IReadOnlyList<string>? ExtraArgs { get; init; }
 
-    [JsonPropertyName("logLevel")]
     [Doc("How much the store logs; Info when absent.")]
     [OneOf("Debug", "Info", "Warn", "Error")]
     public string? LogLevel { get; init; }
@@ -78,16 +68,13 @@ public sealed record ServerSpec
 )]
 public sealed record AutoCompactionSpec
 {
-    [JsonPropertyName("disabled")]
     [Doc("Keep all history until a client compacts it. Without such a client, the quota fills up.")]
     public bool Disabled { get; init; }
 
-    [JsonPropertyName("retainSeconds")]
     [Doc("The history of so many seconds is kept, such as 3600.")]
     [Range(1, Limits.MaxSeconds)]
     public int? RetainSeconds { get; init; }
 
-    [JsonPropertyName("retainRevisions")]
     [Doc("So many revisions are kept, such as 1000.")]
     [Range(1, 9_000_000_000_000_000_000)]
     public long? RetainRevisions { get; init; }

@@ -1,22 +1,18 @@
-using System.Text.Json.Serialization;
 using Operator.Api.Schema;
 
 namespace Operator.Api;
 
 public sealed record ServicesSpec
 {
-    [JsonPropertyName("client")]
     [Doc("The Service that clients use; it has the StoreCluster's name.")]
     public ClientServiceSpec Client { get; init; } = new();
 
-    [JsonPropertyName("members")]
     [Doc(
         "A Service for each member, whose address the member advertises: for clients outside of Kubernetes"
             + " that follow the member list. None when absent."
     )]
     public MemberServicesSpec? Members { get; init; }
 
-    [JsonPropertyName("allowUnauthenticated")]
     [Doc(
         "Allow NodePort and LoadBalancer Services without tls.client.mode Mutual or auth. Anyone who reaches them"
             + " can read and write all data."
@@ -29,17 +25,14 @@ public sealed record MemberServicesSpec
 {
     public const string LoadBalancer = "LoadBalancer";
 
-    [JsonPropertyName("type")]
     [Doc("How members are reached. A member starts when its load balancer has an address.")]
     [Default(LoadBalancer)]
     [OneOf(LoadBalancer)]
     public string Type { get; init; } = LoadBalancer;
 
-    [JsonPropertyName("annotations")]
     [Doc("Annotations of these Services, such as external-dns.alpha.kubernetes.io/ttl: \"60\".")]
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
 
-    [JsonPropertyName("labels")]
     [Doc("Labels of these Services, such as exposed: \"true\".")]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 }
@@ -59,26 +52,21 @@ public sealed record ClientServiceSpec
         NodePort = "NodePort",
         LoadBalancer = "LoadBalancer";
 
-    [JsonPropertyName("type")]
     [Doc("How it is reached.")]
     [Default(ClusterIp)]
     [OneOf(ClusterIp, NodePort, LoadBalancer)]
     public string Type { get; init; } = ClusterIp;
 
-    [JsonPropertyName("annotations")]
     [Doc("More annotations, such as example.com/internal: \"true\" for a cloud's load balancer.")]
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
 
-    [JsonPropertyName("labels")]
     [Doc("More labels, such as team: payments.")]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
-    [JsonPropertyName("ipFamilyPolicy")]
     [Doc("Addresses of one or of both families; the cluster's default when absent.")]
     [OneOf("SingleStack", "PreferDualStack", "RequireDualStack")]
     public string? IpFamilyPolicy { get; init; }
 
-    [JsonPropertyName("loadBalancerSourceRanges")]
     [Doc(
         "Addresses that the load balancer lets in, such as 10.0.0.0/8; all when absent. Pods and nodes reach"
             + " the members without it: see network.clients."
@@ -86,7 +74,6 @@ public sealed record ClientServiceSpec
     [Pattern(Patterns.Cidr, "10.0.0.0/8", MaxLength = 49)]
     public IReadOnlyList<string>? LoadBalancerSourceRanges { get; init; }
 
-    [JsonPropertyName("loadBalancerClass")]
     [Doc(
         "The load balancer implementation, such as example.com/internal; the cloud's default when absent. Kubernetes"
             + " does not allow it to change while type is LoadBalancer."
@@ -94,7 +81,6 @@ public sealed record ClientServiceSpec
     [Pattern(LabelText.Name, "example.com/internal", MaxLength = 317)]
     public string? LoadBalancerClass { get; init; }
 
-    [JsonPropertyName("externalTrafficPolicy")]
     [Doc(
         "Local keeps clients' addresses, and sends them only to members on the node that they came to; Cluster"
             + " when absent."
@@ -113,7 +99,6 @@ public sealed record MonitoringSpec
         PodMonitor = "PodMonitor",
         None = "None";
 
-    [JsonPropertyName("mode")]
     [Doc(
         "Annotations puts prometheus.io/scrape, port and path onto pods. PodMonitor makes one for this"
             + " cluster, which needs the Prometheus operator and the chart's rbac.podMonitors. None does nothing."
@@ -122,11 +107,9 @@ public sealed record MonitoringSpec
     [OneOf(Annotations, PodMonitor, None)]
     public string Mode { get; init; } = Annotations;
 
-    [JsonPropertyName("labels")]
     [Doc("Labels of the PodMonitor, by which a Prometheus selects it, such as release: prometheus.")]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
-    [JsonPropertyName("intervalSeconds")]
     [Doc("How often the PodMonitor has members scraped; 15 when absent.")]
     [Range(1, 3600)]
     public int? IntervalSeconds { get; init; }

@@ -11,7 +11,6 @@ namespace Operator.Api;
 )]
 public sealed record SnapshotSpec
 {
-    [JsonPropertyName("url")]
     [Doc(
         "Where the file is, such as https://files.example/etcd.db. Its server needs a public address, unless"
             + " the operator allows the URL (--allowed-snapshot-urls)."
@@ -37,11 +36,9 @@ public sealed record SnapshotSpec
     )]
     public AuthorityReference? Authority { get; init; }
 
-    [JsonPropertyName("from")]
     [Doc("The volume, bucket or container that the file lies in, where it has no URL.")]
     public BackupTargetSpec? From { get; init; }
 
-    [JsonPropertyName("path")]
     [Doc("The file's path there, below its prefix, such as old/etcd.db.")]
     [Pattern(Patterns.ObjectPath, "old/etcd.db", MaxLength = 512)]
     public string? Path { get; init; }
@@ -49,12 +46,10 @@ public sealed record SnapshotSpec
 
 public sealed record AuthorityReference
 {
-    [JsonPropertyName("name")]
     [Doc("Name of a Secret in the same namespace.")]
     [Pattern(Patterns.ObjectName, "payments", MaxLength = 253)]
     public required string Name { get; init; }
 
-    [JsonPropertyName("key")]
     [Doc("Key of its data, which holds certificates as PEM.")]
     [Default("ca.crt")]
     [Pattern(Patterns.DataKey, "ca.crt", MaxLength = 253)]

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Operator.Api.Schema;
 
 namespace Operator.Api;
@@ -7,7 +6,6 @@ public sealed record StorageSpec
 {
     public const string DefaultSize = "8Gi";
 
-    [JsonPropertyName("size")]
     [Doc(
         "Size of each member's volume, such as 50Gi. Volumes grow where the StorageClass allows it, and never"
             + " shrink; what could not grow can be taken back."
@@ -16,7 +14,6 @@ public sealed record StorageSpec
     [Size("100Mi", "50Gi")]
     public Quantity Size { get; init; } = new(DefaultSize);
 
-    [JsonPropertyName("storageClassName")]
     [Doc(
         "StorageClass of the volumes (storageClass in CloudNativePG), such as fast; the default class when absent. The"
             + " empty string binds existing PersistentVolumes that have no class. Changing it replaces the members one"
@@ -25,7 +22,6 @@ public sealed record StorageSpec
     [Pattern(Patterns.ObjectNameOrEmpty, "fast", MaxLength = 253)]
     public string? StorageClassName { get; init; }
 
-    [JsonPropertyName("volumeAttributesClassName")]
     [Doc(
         "VolumeAttributesClass of the volumes, such as high-iops. Changing it modifies the existing PVCs in place;"
             + " removing it leaves them as they are. Requires Kubernetes 1.34, or the feature gate"
@@ -38,7 +34,6 @@ public sealed record StorageSpec
         init => field = value is "" ? null : value;
     }
 
-    [JsonPropertyName("retentionPolicy")]
     [Doc("What becomes of volumes that are no longer used.")]
     public RetentionPolicySpec RetentionPolicy { get; init; } = new();
 }
@@ -48,13 +43,11 @@ public sealed record RetentionPolicySpec
     public const string Retain = "Retain";
     public const string Delete = "Delete";
 
-    [JsonPropertyName("whenDeleted")]
     [Doc("The volumes of all members when the StoreCluster is deleted.")]
     [Default(Retain)]
     [OneOf(Retain, Delete)]
     public string WhenDeleted { get; init; } = Retain;
 
-    [JsonPropertyName("whenScaled")]
     [Doc("The volume of a member that was removed from the cluster. It can never be used by another member again.")]
     [Default(Delete)]
     [OneOf(Retain, Delete)]

@@ -23,21 +23,16 @@ namespace Operator.Api;
 )]
 public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>, IHasStatus
 {
-    [JsonPropertyName("apiVersion")]
     public string ApiVersion { get; set; } = StoreCluster.ApiVersionText;
 
-    [JsonPropertyName("kind")]
     public string Kind { get; set; } = "StoreBackup";
 
-    [JsonPropertyName("metadata")]
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [JsonPropertyName("spec")]
     [Doc("What is wanted. It cannot be changed.")]
     [Cel("self == oldSelf", "a StoreBackup cannot be changed: make another one")]
     public required StoreBackupSpec Spec { get; init; }
 
-    [JsonPropertyName("status")]
     [Doc("What became of it.")]
     public StoreBackupStatus? Status { get; init; }
 
@@ -46,7 +41,6 @@ public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>, IHasStatus
 
 public sealed record StoreBackupSpec
 {
-    [JsonPropertyName("clusterRef")]
     [Doc("The StoreCluster, in the same namespace. It has to have spec.backup, which says where backups go.")]
     public required ClusterReference ClusterRef { get; init; }
 
@@ -54,7 +48,6 @@ public sealed record StoreBackupSpec
     [JsonIgnore]
     public string Cluster => ClusterRef.Name;
 
-    [JsonPropertyName("timeoutSeconds")]
     [Doc("After so many seconds it has failed, also when it could not begin. What an agent has begun it still ends.")]
     [Default(3600)]
     [Range(60, 604800)]
@@ -71,19 +64,15 @@ public sealed record StoreBackupStatus
     [JsonIgnore]
     public bool Ended => Phase is Succeeded or Failed;
 
-    [JsonPropertyName("observedGeneration")]
     [Doc("The generation of the spec that this status describes.")]
     public long? ObservedGeneration { get; init; }
 
-    [JsonPropertyName("phase")]
     [Doc("Pending, Running, Succeeded or Failed. The last two are final.")]
     public string? Phase { get; init; }
 
-    [JsonPropertyName("message")]
     [Doc("What is waited for, or what went wrong.")]
     public string? Message { get; init; }
 
-    [JsonPropertyName("cluster")]
     [Doc("The StoreCluster that it is of, as it was when it began.")]
     public string? Cluster { get; init; }
 
@@ -95,11 +84,9 @@ public sealed record StoreBackupStatus
     [Doc("Identifies that cluster's backups at the location, for backupSetID in a restore. Set when it succeeds.")]
     public string? BackupSetId { get; init; }
 
-    [JsonPropertyName("source")]
     [Doc("Where backups of that cluster went when it began, and what they are encrypted with.")]
     public BackupSource? Source { get; init; }
 
-    [JsonPropertyName("after")]
     [Doc("The newest full backup when it began; the next one is this.")]
     public string? After { get; init; }
 
@@ -111,31 +98,24 @@ public sealed record StoreBackupStatus
     [Doc("When it was seen to have succeeded or failed.")]
     public DateTime? CompletedAt { get; init; }
 
-    [JsonPropertyName("location")]
     [Doc("Where it is.")]
     public string? Location { get; init; }
 
-    [JsonPropertyName("id")]
     [Doc("Its name there.")]
     public string? Id { get; init; }
 
-    [JsonPropertyName("revision")]
     [Doc("The revision that it holds.")]
     public long? Revision { get; init; }
 
-    [JsonPropertyName("time")]
     [Doc("The moment that it holds.")]
     public DateTime? Time { get; init; }
 
-    [JsonPropertyName("bytes")]
     [Doc("Bytes of its content.")]
     public long? Bytes { get; init; }
 
-    [JsonPropertyName("storedBytes")]
     [Doc("Bytes that are stored of it, compressed.")]
     public long? StoredBytes { get; init; }
 
-    [JsonPropertyName("conditions")]
     [Doc("Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.")]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
@@ -144,7 +124,6 @@ public sealed record StoreBackupStatus
 /// <summary>All that is needed to find a backup again when the StoreCluster that it is of is gone.</summary>
 public sealed record BackupSource
 {
-    [JsonPropertyName("target")]
     [Doc("Where backups are kept.")]
     public required BackupTargetSpec Target { get; init; }
 

@@ -43,20 +43,15 @@ public sealed record StoreBackupSchedule : IKubernetesObject<V1ObjectMeta>, IHas
 {
     public const string KindText = "StoreBackupSchedule";
 
-    [JsonPropertyName("apiVersion")]
     public string ApiVersion { get; set; } = StoreCluster.ApiVersionText;
 
-    [JsonPropertyName("kind")]
     public string Kind { get; set; } = KindText;
 
-    [JsonPropertyName("metadata")]
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [JsonPropertyName("spec")]
     [Doc("What is wanted.")]
     public required StoreBackupScheduleSpec Spec { get; init; }
 
-    [JsonPropertyName("status")]
     [Doc("What became of it.")]
     public StoreBackupScheduleStatus? Status { get; init; }
 
@@ -67,7 +62,6 @@ public sealed record StoreBackupScheduleSpec
 {
     public const string Forbid = "Forbid";
 
-    [JsonPropertyName("clusterRef")]
     [Doc("The StoreCluster, in the same namespace. It has to have spec.backup, which says where backups go.")]
     public required ClusterReference ClusterRef { get; init; }
 
@@ -75,7 +69,6 @@ public sealed record StoreBackupScheduleSpec
     [JsonIgnore]
     public string Cluster => ClusterRef.Name;
 
-    [JsonPropertyName("schedule")]
     [Doc(
         "Minute, hour, day of month, month and day of week, such as 0 2 * * *, or a word such as @daily. Where"
             + " both days are limited, one of them has to fit, as in a CronJob."
@@ -84,7 +77,6 @@ public sealed record StoreBackupScheduleSpec
     [Cron]
     public required string Schedule { get; init; }
 
-    [JsonPropertyName("timeZone")]
     [Doc(
         "Where the schedule's hours are told, by its IANA name, such as Europe/Lisbon. An hour that daylight"
             + " saving skips is made up for at its end, and one that comes twice counts once."
@@ -94,15 +86,12 @@ public sealed record StoreBackupScheduleSpec
     [TimeZone]
     public string TimeZone { get; init; } = "UTC";
 
-    [JsonPropertyName("suspend")]
     [Doc("No StoreBackup is made while it is set, nor afterwards for the times in between. Those under way go on.")]
     public bool Suspend { get; init; }
 
-    [JsonPropertyName("immediate")]
     [Doc("The first StoreBackup is made at once, and not only at the schedule's first time.")]
     public bool Immediate { get; init; }
 
-    [JsonPropertyName("concurrencyPolicy")]
     [Doc(
         "Forbid: a time is skipped while the StoreBackup before it is still under way. There is no other"
             + " policy, for an agent takes one backup at a time."
@@ -111,7 +100,6 @@ public sealed record StoreBackupScheduleSpec
     [OneOf(Forbid)]
     public string ConcurrencyPolicy { get; init; } = Forbid;
 
-    [JsonPropertyName("startingDeadlineSeconds")]
     [Doc(
         "A time that was missed by more than so many seconds, as when no operator ran, is skipped. Of several"
             + " missed ones only the last is made up for, however late it is when this is absent. Example: 7200."
@@ -119,14 +107,12 @@ public sealed record StoreBackupScheduleSpec
     [Range(10, 31536000)]
     public int? StartingDeadlineSeconds { get; init; }
 
-    [JsonPropertyName("historyLimit")]
     [Doc(
         "How many StoreBackups that ended are kept. At the location nothing is removed with them: that is"
             + " spec.backup.retention of the StoreCluster."
     )]
     public BackupHistorySpec HistoryLimit { get; init; } = new();
 
-    [JsonPropertyName("timeoutSeconds")]
     [Doc("After so many seconds a StoreBackup has failed.")]
     [Default(3600)]
     [Range(60, 604800)]
@@ -135,13 +121,11 @@ public sealed record StoreBackupScheduleSpec
 
 public sealed record BackupHistorySpec
 {
-    [JsonPropertyName("succeeded")]
     [Doc("Of those that succeeded, the last so many.")]
     [Default(5)]
     [Range(0, 1000)]
     public int Succeeded { get; init; } = 5;
 
-    [JsonPropertyName("failed")]
     [Doc("Of those that failed, the last so many.")]
     [Default(5)]
     [Range(0, 1000)]
@@ -150,38 +134,30 @@ public sealed record BackupHistorySpec
 
 public sealed record StoreBackupScheduleStatus
 {
-    [JsonPropertyName("observedGeneration")]
     [Doc("The spec's generation that this status answers to.")]
     public long? ObservedGeneration { get; init; }
 
-    [JsonPropertyName("inForce")]
     [Doc("The schedule and zone that times are counted by; absent while it is suspended.")]
     public string? InForce { get; init; }
 
-    [JsonPropertyName("settledUntil")]
     [Doc(
         "Times up to this one are settled: a StoreBackup was made, or the time was skipped, or the schedule"
             + " was not in force."
     )]
     public DateTime? SettledUntil { get; init; }
 
-    [JsonPropertyName("lastScheduleTime")]
     [Doc("The last time that a StoreBackup was made for.")]
     public DateTime? LastScheduleTime { get; init; }
 
-    [JsonPropertyName("nextScheduleTime")]
     [Doc("The next time that one is to be made for.")]
     public DateTime? NextScheduleTime { get; init; }
 
-    [JsonPropertyName("lastSuccessfulTime")]
     [Doc("When the last one that succeeded was seen to have.")]
     public DateTime? LastSuccessfulTime { get; init; }
 
-    [JsonPropertyName("active")]
     [Doc("Names of those that are under way.")]
     public IReadOnlyList<string>? Active { get; init; }
 
-    [JsonPropertyName("conditions")]
     [Doc(
         "Scheduled: True while there will be more. The message says what comes next, what was skipped, or what"
             + " is wrong. Reconciling and then Stalled are present while user action is needed."

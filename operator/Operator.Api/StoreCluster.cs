@@ -50,20 +50,15 @@ public sealed record StoreCluster : IKubernetesObject<V1ObjectMeta>, IHasStatus
     public const string ApiVersionText = "storecluster.io/v1beta1";
     public const string KindText = "StoreCluster";
 
-    [JsonPropertyName("apiVersion")]
     public string ApiVersion { get; set; } = ApiVersionText;
 
-    [JsonPropertyName("kind")]
     public string Kind { get; set; } = KindText;
 
-    [JsonPropertyName("metadata")]
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [JsonPropertyName("spec")]
     [Doc("What is wanted. The operator never writes here.")]
     public StoreClusterSpec Spec { get; init; } = new();
 
-    [JsonPropertyName("status")]
     [Doc("What the operator saw last.")]
     public StoreClusterStatus? Status { get; init; }
 

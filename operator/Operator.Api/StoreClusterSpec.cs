@@ -25,7 +25,6 @@ namespace Operator.Api;
 )]
 public sealed record StoreClusterSpec
 {
-    [JsonPropertyName("version")]
     [Doc(
         "Version of the store, such as 1.4.0: the tag of the operator's default image, or of image where that"
             + " has none. The operator's default when absent."
@@ -33,7 +32,6 @@ public sealed record StoreClusterSpec
     [Pattern("^[0-9]+([.][0-9]+){1,2}(-[0-9A-Za-z.-]+)?$", "1.4.0", MaxLength = 64)]
     public string? Version { get; init; }
 
-    [JsonPropertyName("image")]
     [Doc(
         "The store's image, such as registry.example/store:1.4.0 or registry.example/store@sha256:..."
             + " (imageName in CloudNativePG). The operator's default image when absent."
@@ -41,20 +39,17 @@ public sealed record StoreClusterSpec
     [Pattern(Patterns.Image, "registry.example/store:1.4.0", MaxLength = 512)]
     public string? Image { get; init; }
 
-    [JsonPropertyName("imagePullPolicy")]
     [Doc("When the kubelet pulls the image.")]
     [Default("IfNotPresent")]
     [OneOf("Always", "IfNotPresent", "Never")]
     public string ImagePullPolicy { get; init; } = "IfNotPresent";
 
-    [JsonPropertyName("bootstrap")]
     [Doc(
         "How the cluster begins; empty when absent. It cannot be changed, and can be removed when the cluster"
             + " has formed."
     )]
     public BootstrapSpec? Bootstrap { get; init; }
 
-    [JsonPropertyName("replicas")]
     [Doc(
         "Voting members (instances in CloudNativePG). An even number would tolerate no more failures than the"
             + " odd one below it."
@@ -64,22 +59,18 @@ public sealed record StoreClusterSpec
     [OneOf(1, 3, 5, 7)]
     public int Replicas { get; init; } = 3;
 
-    [JsonPropertyName("paused")]
     [Doc("Change nothing, whatever the spec says and whatever fails; status is kept up to date.")]
     public bool Paused { get; init; }
 
-    [JsonPropertyName("suspend")]
     [Doc(
         "Stop all members and keep everything else: volumes, Services, certificates. Set to false, they start"
             + " again with what they had."
     )]
     public bool Suspend { get; init; }
 
-    [JsonPropertyName("storage")]
     [Doc("The volume of each member.")]
     public StorageSpec Storage { get; init; } = new();
 
-    [JsonPropertyName("resources")]
     [Doc(
         "CPU and memory of each member. Defaults apply to a resource that has neither a request nor a limit:"
             + " requests of cpu 100m and memory 256Mi, and limits of cpu 1 and memory 512Mi. The memory limit must be"
@@ -88,27 +79,22 @@ public sealed record StoreClusterSpec
     [MemberMemory]
     public ResourcesSpec? Resources { get; init; }
 
-    [JsonPropertyName("server")]
     [Doc("How the store itself is tuned. What is absent keeps the store's own default.")]
     public ServerSpec? Server { get; init; }
 
-    [JsonPropertyName("auth")]
     [Doc(
         "Enables authentication. Members reject clients until it is on. Adding or removing it restarts them one"
             + " by one. Create more users and roles with etcdctl."
     )]
     public AuthSpec? Auth { get; init; }
 
-    [JsonPropertyName("tls")]
     [Doc("Encryption and certificates. By default, clients and members use mTLS with self-signed CAs.")]
     [Default("{}", Stored = true)]
     public TlsSpec Tls { get; init; } = new();
 
-    [JsonPropertyName("backup")]
     [Doc("Backups, taken by an agent in each member's pod. None when absent.")]
     public BackupSpec? Backup { get; init; }
 
-    [JsonPropertyName("spread")]
     [Doc(
         "What members are spread over, each by a label of nodes. Zones (topology.kubernetes.io/zone) and nodes"
             + " (kubernetes.io/hostname) are Preferred unless they are named here. Example: key: example.com/rack"
@@ -117,31 +103,24 @@ public sealed record StoreClusterSpec
     [ListMap("key")]
     public IReadOnlyList<SpreadSpec>? Spread { get; init; }
 
-    [JsonPropertyName("disruption")]
     [Doc("What node drains may do.")]
     public DisruptionSpec Disruption { get; init; } = new();
 
-    [JsonPropertyName("update")]
     [Doc("How members are restarted when their template changes.")]
     public UpdateSpec Update { get; init; } = new();
 
-    [JsonPropertyName("healing")]
     [Doc("When a member that is gone is replaced by a new one.")]
     public HealingSpec Healing { get; init; } = new();
 
-    [JsonPropertyName("services")]
     [Doc("The Services in front of the members.")]
     public ServicesSpec Services { get; init; } = new();
 
-    [JsonPropertyName("network")]
     [Doc("Who reaches the members.")]
     public NetworkSpec Network { get; init; } = new();
 
-    [JsonPropertyName("monitoring")]
     [Doc("How Prometheus finds the members.")]
     public MonitoringSpec Monitoring { get; init; } = new();
 
-    [JsonPropertyName("inheritedMetadata")]
     [Doc(
         "Labels and annotations of every object that the operator makes for this cluster, also of pods, which"
             + " are restarted for it one by one. What an object says itself comes first. For pods alone there is"
@@ -149,7 +128,6 @@ public sealed record StoreClusterSpec
     )]
     public InheritedMetadataSpec? InheritedMetadata { get; init; }
 
-    [JsonPropertyName("podTemplate")]
     [Doc("A pod template, as in a StatefulSet, that is merged over the members' pods.")]
     public PodTemplateSpec? PodTemplate { get; init; }
 
@@ -163,12 +141,10 @@ public sealed record StoreClusterSpec
 
 public sealed record InheritedMetadataSpec
 {
-    [JsonPropertyName("labels")]
     [Doc("Labels, such as team: payments. Those of the operator's own cannot be overridden.")]
     [Cel(LabelText.UserKeys, LabelText.UserKeysMessage)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
-    [JsonPropertyName("annotations")]
     [Doc("Annotations, such as example.com/owner: payments.")]
     [Cel(LabelText.UserKeys, LabelText.UserKeysMessage)]
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
@@ -176,7 +152,6 @@ public sealed record InheritedMetadataSpec
 
 public sealed record LocalReference
 {
-    [JsonPropertyName("name")]
     [Doc("Name of an object in the same namespace.")]
     [Pattern(Patterns.ObjectName, "payments", MaxLength = 253)]
     public required string Name { get; init; }
@@ -185,7 +160,6 @@ public sealed record LocalReference
 /// <summary>A <see cref="LocalReference"/> to a StoreCluster, whose name is shorter.</summary>
 public sealed record ClusterReference
 {
-    [JsonPropertyName("name")]
     [Doc("Name of the StoreCluster.")]
     [Pattern(Patterns.ClusterName, "payments", MaxLength = 40)]
     public required string Name { get; init; }
@@ -194,11 +168,9 @@ public sealed record ClusterReference
 [ResourceRules]
 public sealed record ResourcesSpec
 {
-    [JsonPropertyName("requests")]
     [Doc("What the scheduler sets aside for each member, such as cpu: 500m and memory: 1Gi.")]
     public IReadOnlyDictionary<string, Quantity>? Requests { get; init; }
 
-    [JsonPropertyName("limits")]
     [Doc("What a member may use at most, such as memory: 4Gi.")]
     public IReadOnlyDictionary<string, Quantity>? Limits { get; init; }
 }

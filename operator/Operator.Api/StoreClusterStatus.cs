@@ -6,11 +6,9 @@ namespace Operator.Api;
 
 public sealed record StoreClusterStatus
 {
-    [JsonPropertyName("observedGeneration")]
     [Doc("The spec's generation that this status answers to.")]
     public long? ObservedGeneration { get; init; }
 
-    [JsonPropertyName("phase")]
     [Doc(
         "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded,"
             + " Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Invalid or Deleting."
@@ -18,14 +16,12 @@ public sealed record StoreClusterStatus
     )]
     public string? Phase { get; init; }
 
-    [JsonPropertyName("operator")]
     [Doc(
         "Who looks after it: namespace and name of its operator's Lease, such as store-system/store-operator."
             + " Of several installations one looks after a namespace, and the others leave it alone."
     )]
     public string? Operator { get; init; }
 
-    [JsonPropertyName("successor")]
     [Doc(
         "The Lease of another operator, which may not read that of `operator` and asks here whether that one"
             + " still runs. The one that runs takes this out at once. Without an answer the other one takes over"
@@ -33,7 +29,6 @@ public sealed record StoreClusterStatus
     )]
     public string? Successor { get; init; }
 
-    [JsonPropertyName("epoch")]
     [Doc("How often the cluster has begun: 1 when absent, and one more with each StoreRestore.")]
     public int? Epoch { get; init; }
 
@@ -48,31 +43,24 @@ public sealed record StoreClusterStatus
     [Doc("When the first member formed the cluster. From then on no member may ever form one again.")]
     public DateTime? FormedAt { get; init; }
 
-    [JsonPropertyName("replicas")]
     [Doc("Members that exist, for the scale subresource.")]
     public int? Replicas { get; init; }
 
-    [JsonPropertyName("selector")]
     [Doc("Label selector of the members' pods, for the scale subresource.")]
     public string? Selector { get; init; }
 
-    [JsonPropertyName("readyReplicas")]
     [Doc("Voting members that serve.")]
     public int? ReadyReplicas { get; init; }
 
-    [JsonPropertyName("voters")]
     [Doc("Members that vote, by the store's own list when it was last read.")]
     public int? Voters { get; init; }
 
-    [JsonPropertyName("term")]
     [Doc("Raft's term: it grows with each election.")]
     public long? Term { get; init; }
 
-    [JsonPropertyName("leader")]
     [Doc("Name of the member that leads; absent when none is known.")]
     public string? Leader { get; init; }
 
-    [JsonPropertyName("endpoints")]
     [Doc(
         "Where clients connect, once the cluster has formed: the Service inside Kubernetes, such as"
             + " https://orders.shop.svc:2379, and a load balancer's address where there is one."
@@ -80,40 +68,32 @@ public sealed record StoreClusterStatus
     [ListSet]
     public IReadOnlyList<string>? Endpoints { get; init; }
 
-    [JsonPropertyName("clientSecretName")]
     [Doc(
         "The Secret that applications mount to connect: tls.crt, tls.key and ca.crt. Absent where clients"
             + " speak in clear, or bring certificates that are not made here."
     )]
     public string? ClientSecretName { get; init; }
 
-    [JsonPropertyName("version")]
     [Doc("The lowest version that a member reports.")]
     public string? Version { get; init; }
 
-    [JsonPropertyName("restartedAt")]
     [Doc("The value of the annotation kubectl.kubernetes.io/restartedAt, once all members have restarted for it.")]
     public string? RestartedAt { get; init; }
 
-    [JsonPropertyName("members")]
     [Doc("The members one by one.")]
     [ListMap("name")]
     public IReadOnlyList<MemberStatus>? Members { get; init; }
 
-    [JsonPropertyName("removedMembers")]
     [Doc("The last five members that were given up, the newest first, and why. Their numbers are never used again.")]
     [ListMap("name")]
     public IReadOnlyList<RemovedMemberStatus>? RemovedMembers { get; init; }
 
-    [JsonPropertyName("tls")]
     [Doc("What is encrypted, and the certificates.")]
     public TlsStatus? Tls { get; init; }
 
-    [JsonPropertyName("backup")]
     [Doc("The backups, as the agents found them.")]
     public BackupStatus? Backup { get; init; }
 
-    [JsonPropertyName("etcd")]
     [Doc("With spec.bootstrap.etcd, until the cluster has taken its place: how far the copy is.")]
     public EtcdStatus? Etcd { get; init; }
 
@@ -121,12 +101,10 @@ public sealed record StoreClusterStatus
     [Doc("The store's id of the cluster that the last StoreRestore gave up, under which its backups are.")]
     public string? FormerClusterId => Restoration?.FormerClusterId;
 
-    [JsonPropertyName("survivors")]
     [Doc("While there is no quorum: what each member that answers has, the best first.")]
     [ListMap("name")]
     public IReadOnlyList<SurvivorStatus>? Survivors { get; init; }
 
-    [JsonPropertyName("keptVolumes")]
     [Doc(
         "Volume claims of this name that no member uses. A StoreCluster that is made anew goes on with those"
             + " of the cluster that served last; spec.bootstrap.ignoreVolumesOf starts beside them."
@@ -134,11 +112,9 @@ public sealed record StoreClusterStatus
     [ListMap("claimName")]
     public IReadOnlyList<KeptVolumeStatus>? KeptVolumes { get; init; }
 
-    [JsonPropertyName("blocked")]
     [Doc("What the operator would do but may not yet, and why.")]
     public IReadOnlyList<BlockedStatus>? Blocked { get; init; }
 
-    [JsonPropertyName("conditions")]
     [Doc(
         "Ready, Available, StorageHealthy and CertificatesReady; AuthReady with spec.auth; BackupReady with"
             + " spec.backup. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
@@ -146,7 +122,6 @@ public sealed record StoreClusterStatus
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
 
-    [JsonPropertyName("journal")]
     [Doc(
         "The operator's own notes, by which it goes on where it stopped. They change without notice: read nothing here."
     )]
@@ -248,39 +223,30 @@ public sealed record StoreClusterStatus
 
 public sealed record MemberStatus
 {
-    [JsonPropertyName("name")]
     [Doc("Name of the member and of its StatefulSet. Its pod is NAME-0.")]
     public required string Name { get; init; }
 
-    [JsonPropertyName("role")]
     [Doc("Learner while it catches up without a vote; absent otherwise.")]
     public string? Role { get; init; }
 
-    [JsonPropertyName("state")]
     [Doc("Ready, Starting, NotReady, Failed, Missing or Leaving.")]
     public required string State { get; init; }
 
-    [JsonPropertyName("node")]
     [Doc("Node that the pod runs on.")]
     public string? Node { get; init; }
 
-    [JsonPropertyName("claimMissing")]
     [Doc("True while its PVC, data-NAME-0, does not exist.")]
     public bool? ClaimMissing { get; init; }
 
-    [JsonPropertyName("externalAddress")]
     [Doc("Where clients outside of Kubernetes reach it, with spec.services.members.")]
     public string? ExternalAddress { get; init; }
 
-    [JsonPropertyName("version")]
     [Doc("Version that the member reports, if it differs from status.version.")]
     public string? Version { get; init; }
 
-    [JsonPropertyName("reason")]
     [Doc("Why it is not Ready, in one word.")]
     public Reason? Reason { get; init; }
 
-    [JsonPropertyName("message")]
     [Doc("Why it is not Ready, in a sentence.")]
     public string? Message { get; init; }
 }
@@ -289,22 +255,18 @@ public sealed record RemovedMemberStatus
 {
     const int Kept = 5;
 
-    [JsonPropertyName("name")]
     [Doc("Name of the member.")]
     public required string Name { get; init; }
 
-    [JsonPropertyName("time")]
     [Doc("When it was gone.")]
     public DateTime? Time { get; init; }
 
-    [JsonPropertyName("reason")]
     [Doc(
         "Why, in one word: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedElsewhere,"
             + " ReplacedOnRequest, Restored or Repaired."
     )]
     public required Reason Reason { get; init; }
 
-    [JsonPropertyName("message")]
     [Doc("Why, in a sentence.")]
     public string? Message { get; init; }
 
@@ -338,7 +300,6 @@ public sealed record RemovedMemberStatus
 
 public sealed record KeptVolumeStatus
 {
-    [JsonPropertyName("claimName")]
     [Doc("Name of the volume claim.")]
     public required string ClaimName { get; init; }
 
@@ -349,7 +310,6 @@ public sealed record KeptVolumeStatus
     )]
     public string? ClusterId { get; init; }
 
-    [JsonPropertyName("message")]
     [Doc("Why it is there.")]
     public required string Message { get; init; }
 }
@@ -406,15 +366,12 @@ public sealed record UpdateStatus
 
 public sealed record BlockedStatus
 {
-    [JsonPropertyName("rule")]
     [Doc("The planner's rule that declined.")]
     public required string Rule { get; init; }
 
-    [JsonPropertyName("reason")]
     [Doc("Why, in one word.")]
     public required Reason Reason { get; init; }
 
-    [JsonPropertyName("message")]
     [Doc("Why, in a sentence.")]
     public string? Message { get; init; }
 }

@@ -32,16 +32,12 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
 {
     public const string KindText = "StoreRestore";
 
-    [JsonPropertyName("apiVersion")]
     public string ApiVersion { get; set; } = StoreCluster.ApiVersionText;
 
-    [JsonPropertyName("kind")]
     public string Kind { get; set; } = KindText;
 
-    [JsonPropertyName("metadata")]
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [JsonPropertyName("spec")]
     [Doc("What is wanted. Nothing of it can be changed but confirm.")]
     [Cel(
         "self.clusterRef == oldSelf.clusterRef"
@@ -63,7 +59,6 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
     )]
     public required StoreRestoreSpec Spec { get; init; }
 
-    [JsonPropertyName("status")]
     [Doc("What became of it.")]
     public StoreRestoreStatus? Status { get; init; }
 
@@ -96,7 +91,6 @@ public sealed record StoreRestoreSpec
         IfPossible = "IfPossible",
         None = "None";
 
-    [JsonPropertyName("clusterRef")]
     [Doc("The StoreCluster, in the same namespace.")]
     public required ClusterReference ClusterRef { get; init; }
 
@@ -104,7 +98,6 @@ public sealed record StoreRestoreSpec
     [JsonIgnore]
     public string Cluster => ClusterRef.Name;
 
-    [JsonPropertyName("backupRef")]
     [Doc(
         "A StoreBackup in the same namespace. What it holds is restored, unless time or revision ask for"
             + " another state of that cluster. When neither this nor from is given: the backups that the"
@@ -116,7 +109,6 @@ public sealed record StoreRestoreSpec
     [JsonIgnore]
     public string? Backup => BackupRef?.Name;
 
-    [JsonPropertyName("from")]
     [Doc("Where the backups are, when they are not the StoreCluster's own.")]
     public BackupTargetSpec? From { get; init; }
 
@@ -136,7 +128,6 @@ public sealed record StoreRestoreSpec
     [Pattern(Patterns.ClusterId, "8e9e05c52164694d", MaxLength = 16)]
     public string? BackupSetId { get; init; }
 
-    [JsonPropertyName("time")]
     [Doc(
         "The state of this moment, with its zone, such as 2026-11-27T20:34:00Z, and nothing that was written"
             + " later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
@@ -145,12 +136,10 @@ public sealed record StoreRestoreSpec
     [Timestamp]
     public string? Time { get; init; }
 
-    [JsonPropertyName("revision")]
     [Doc("The state of this revision, such as 120000.")]
     [Range(1, 9_000_000_000_000_000_000)]
     public long? Revision { get; init; }
 
-    [JsonPropertyName("member")]
     [Doc(
         "For a cluster that has lost its quorum for good: form it anew from the disk of this member, such as"
             + " orders-1, or of the Best. status.survivors of the StoreCluster says what each has. It needs no"
@@ -159,7 +148,6 @@ public sealed record StoreRestoreSpec
     [Pattern("^(Best|[a-z]([-a-z0-9]*[a-z0-9])?)$", "orders-1", MaxLength = 63)]
     public string? Member { get; init; }
 
-    [JsonPropertyName("safetyBackup")]
     [Doc(
         "One more full backup first, so that what is there now can be gone back to. Required: without it"
             + " nothing is restored. IfPossible: when it fails, the restore goes on. None: it is not taken."
@@ -168,7 +156,6 @@ public sealed record StoreRestoreSpec
     [OneOf(Required, IfPossible, None)]
     public string SafetyBackup { get; init; } = Required;
 
-    [JsonPropertyName("confirm")]
     [Doc(
         "The value of status.confirmation, CLUSTER@epoch=N. Nothing changes until it is set. It names the epoch"
             + " that is given up, so it is valid only once."
@@ -194,29 +181,23 @@ public sealed record StoreRestoreStatus
     [JsonIgnore]
     public bool UnderWay => Phase is TakingSafetyBackup or Restoring or Joining;
 
-    [JsonPropertyName("observedGeneration")]
     [Doc("The generation of the spec that this status describes.")]
     public long? ObservedGeneration { get; init; }
 
-    [JsonPropertyName("phase")]
     [Doc(
         "Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed. The last two are final."
     )]
     public string? Phase { get; init; }
 
-    [JsonPropertyName("message")]
     [Doc("What is waited for, what to confirm, or what went wrong and where the former state is.")]
     public string? Message { get; init; }
 
-    [JsonPropertyName("confirmation")]
     [Doc("The value to put into spec.confirm to start the restore. Set once the restore has been planned.")]
     public string? Confirmation { get; init; }
 
-    [JsonPropertyName("source")]
     [Doc("What is restored, and from where.")]
     public RestoreSpec? Source { get; init; }
 
-    [JsonPropertyName("member")]
     [Doc("The member whose disk the cluster is formed anew from.")]
     public string? Member { get; init; }
 
@@ -231,11 +212,9 @@ public sealed record StoreRestoreStatus
     [Doc("The store's id of the cluster that is given up.")]
     public string? ClusterId { get; init; }
 
-    [JsonPropertyName("epochAfter")]
     [Doc("The epoch that the StoreCluster begins with it.")]
     public int? EpochAfter { get; init; }
 
-    [JsonPropertyName("currentRevision")]
     [Doc(
         "The newest revision of the cluster when it was planned, as far as the backups know. What was written"
             + " after the wanted state is lost to it."
@@ -246,7 +225,6 @@ public sealed record StoreRestoreStatus
     [Doc("When that was looked at; every 30 seconds until it is confirmed.")]
     public DateTime? PlannedAt { get; init; }
 
-    [JsonPropertyName("safetyBackup")]
     [Doc("The full backup that was taken first.")]
     public StoreBackupStatus? SafetyBackup { get; init; }
 
@@ -258,7 +236,6 @@ public sealed record StoreRestoreStatus
     [Doc("When it was seen to have succeeded or failed.")]
     public DateTime? CompletedAt { get; init; }
 
-    [JsonPropertyName("conditions")]
     [Doc("Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.")]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }

@@ -10,12 +10,10 @@ namespace Operator.Api;
 )]
 public sealed record TlsSpec
 {
-    [JsonPropertyName("client")]
     [Doc("TLS between clients and members.")]
     [Default("{}", Stored = true)]
     public ClientTlsSpec Client { get; init; } = new();
 
-    [JsonPropertyName("peer")]
     [Doc("TLS between members, which is always mutual.")]
     [Default("{}", Stored = true)]
     public PeerTlsSpec Peer { get; init; } = new();
@@ -33,7 +31,6 @@ public sealed record TlsSpec
     )]
     public IReadOnlyList<string>? ExtraSans { get; init; }
 
-    [JsonPropertyName("rotateCABefore")]
     [Doc(
         "A time, such as 2026-11-27T08:00:00Z. Self-signed CAs that were created before it are rotated, together"
             + " with their certificates."
@@ -74,7 +71,6 @@ public sealed record ClientTlsSpec
         Permissive = "Permissive",
         Plaintext = "Plaintext";
 
-    [JsonPropertyName("mode")]
     [Doc(
         "Mutual requires a certificate from every client. Server encrypts, but requests no client certificate."
             + " Plaintext does neither. Permissive serves both Server and Plaintext clients on the same port; use it"
@@ -84,7 +80,6 @@ public sealed record ClientTlsSpec
     [OneOf(Mutual, Server, Permissive, Plaintext)]
     public string Mode { get; init; } = Mutual;
 
-    [JsonPropertyName("issuer")]
     [Doc("Where the certificates come from. Its kind can change only from selfSigned, while the mode is Plaintext.")]
     [Default(IssuerSpec.Default)]
     public IssuerSpec Issuer { get; init; } = new() { SelfSigned = new() };
@@ -96,7 +91,6 @@ public sealed record ClientTlsSpec
 )]
 public sealed record PeerTlsSpec
 {
-    [JsonPropertyName("issuer")]
     [Doc("Where the certificates come from. Its kind is immutable.")]
     [Default(IssuerSpec.Default)]
     public IssuerSpec Issuer { get; init; } = new() { SelfSigned = new() };
@@ -117,18 +111,15 @@ public sealed record IssuerSpec
         + " && (has(self.issuer) && has(self.issuer.certManager))"
         + " == (has(oldSelf.issuer) && has(oldSelf.issuer.certManager)))";
 
-    [JsonPropertyName("selfSigned")]
     [Doc("The operator creates a CA for this cluster and issues the certificates.")]
     public SelfSignedSpec? SelfSigned { get; init; }
 
-    [JsonPropertyName("provided")]
     [Doc(
         "Secrets that somebody else keeps, in the same namespace. The operator reads them and writes none;"
             + " what is put into them reaches members without a restart."
     )]
     public ProvidedCertificatesSpec? Provided { get; init; }
 
-    [JsonPropertyName("certManager")]
     [Doc(
         "cert-manager signs: the operator makes a Certificate for each member, for itself and for"
             + " applications, and cert-manager keeps their Secrets. The issuer is responsible for rotating its CA."
@@ -142,11 +133,9 @@ public sealed record IssuerSpec
 
 public sealed record CertManagerSpec
 {
-    [JsonPropertyName("issuerRef")]
     [Doc("The issuer that signs.")]
     public required CertManagerIssuer IssuerRef { get; init; }
 
-    [JsonPropertyName("validityHours")]
     [Doc("Life of a certificate; it is renewed after two thirds of it.")]
     [Default(SelfSignedSpec.DefaultValidityHours)]
     [Range(1, Limits.MaxHours)]
@@ -155,18 +144,15 @@ public sealed record CertManagerSpec
 
 public sealed record CertManagerIssuer
 {
-    [JsonPropertyName("name")]
     [Doc("Its name.")]
     [Pattern(Patterns.ObjectName, "payments", MaxLength = 253)]
     public required string Name { get; init; }
 
-    [JsonPropertyName("kind")]
     [Doc("Issuer, in the same namespace, or ClusterIssuer; or a kind of the group's.")]
     [Default("Issuer")]
     [Pattern("^[A-Za-z]+$", "ClusterIssuer", MaxLength = 63)]
     public string Kind { get; init; } = "Issuer";
 
-    [JsonPropertyName("group")]
     [Doc("Its API group.")]
     [Default("cert-manager.io")]
     [Pattern(Patterns.ObjectName, "cert-manager.io", MaxLength = 253)]
@@ -202,7 +188,6 @@ public sealed record SelfSignedSpec
     public const int DefaultValidityHours = 2160,
         DefaultCAValidityHours = 43800;
 
-    [JsonPropertyName("validityHours")]
     [Doc("Lifetime of a certificate. It is renewed after two thirds of it, without a restart.")]
     [Default(DefaultValidityHours)]
     [Range(1, Limits.MaxHours)]

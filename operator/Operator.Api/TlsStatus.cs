@@ -5,11 +5,9 @@ namespace Operator.Api;
 
 public sealed record TlsStatus
 {
-    [JsonPropertyName("nextRenewal")]
     [Doc("The certificate or CA that has to be renewed next.")]
     public CertificateStatus? NextRenewal { get; init; }
 
-    [JsonPropertyName("loaded")]
     [Doc("Fingerprints of the certificates that members have presented. It saves the operator further handshakes.")]
     public string? Loaded { get; init; }
 
@@ -30,18 +28,15 @@ public sealed record RotationStatus
         Reissuing = "Reissuing",
         Retiring = "Retiring";
 
-    [JsonPropertyName("phase")]
     [Doc(
         "Announcing (members start to trust the new CA), WaitingForClients (clients can use either CA), Reissuing"
             + " (members get certificates from the new CA) or Retiring (the old CA is removed)."
     )]
     public required string Phase { get; init; }
 
-    [JsonPropertyName("replaces")]
     [Doc("Key ID of the old CA. Confirm the rotation with this value in storecluster.io/confirm-ca-rotation.")]
     public required string Replaces { get; init; }
 
-    [JsonPropertyName("reason")]
     [Doc("Why the CA is rotated.")]
     public string? Reason { get; init; }
 
@@ -60,7 +55,6 @@ public sealed record CertificateStatus
     [Doc("The Secret that contains it.")]
     public required string Name { get; init; }
 
-    [JsonPropertyName("notAfter")]
     [Doc("When it expires.")]
     public required DateTime NotAfter { get; init; }
 

@@ -1,11 +1,9 @@
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using k8s.Models;
 using Operator.Api;
 using Operator.Api.Schema;
-using Operator.Controller.KubernetesApi;
 
 namespace Operator.Controller.Crds;
 
@@ -22,11 +20,11 @@ static class SchemaBuilder
             schema["description"] = doc.Text;
         var properties = new JsonObject();
         var required = new JsonArray();
-        foreach (var (name, property) in DecodeError.FieldsOf(type).OrderBy(field => field.Property.MetadataToken))
+        foreach (var (name, property) in GuardedJson.FieldsOf(type).OrderBy(field => field.Property.MetadataToken))
         {
             if (include is not null && !include(property))
                 continue;
-            properties[name] = Property(property);
+            properties[name] = Property(name, property);
             if (property.GetCustomAttribute<System.Runtime.CompilerServices.RequiredMemberAttribute>() is not null)
                 required.Add(name);
         }
@@ -40,7 +38,7 @@ static class SchemaBuilder
         return schema;
     }
 
-    static JsonObject Property(PropertyInfo property)
+    static JsonObject Property(string name, PropertyInfo property)
     {
         var schema = property.IsDefined(typeof(OpaqueAttribute)) ? Anything() : OfType(property.PropertyType);
         var doc = property.GetCustomAttribute<DocAttribute>()
@@ -60,7 +58,6 @@ static class SchemaBuilder
             Pattern(schema["items"] as JsonObject ?? schema, pattern.Regex, pattern.Like, pattern.MaxLength);
         if (schema["additionalProperties"] is JsonObject entry)
         {
-            var name = property.GetCustomAttribute<JsonPropertyNameAttribute>()!.Name;
             if (LabelText.KeyRule(name) is { } keys)
                 Add(schema, keys);
             if (LabelText.IsLabels(name))

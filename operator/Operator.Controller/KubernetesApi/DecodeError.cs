@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
@@ -49,7 +48,8 @@ static class DecodeError
     }
 
     static string? Missing(Type type, JsonElement value) =>
-        FieldsOf(type)
+        GuardedJson
+            .FieldsOf(type)
             .Where(field => field.Property.GetCustomAttribute<RequiredMemberAttribute>() is not null)
             .Select(field => field.Name)
             .FirstOrDefault(name => !value.TryGetProperty(name, out _));
@@ -64,7 +64,7 @@ static class DecodeError
             return value
                 .EnumerateObject()
                 .Select(entry => ($".{entry.Name}", type.GetGenericArguments()[^1], entry.Value));
-        return from field in FieldsOf(type)
+        return from field in GuardedJson.FieldsOf(type)
             let child = ObjectReader.Field(value, field.Name)
             let isNull = child.ValueKind == JsonValueKind.Null
             // What must not be null and is, fails by itself; what may be is as good as left out.
@@ -78,12 +78,6 @@ static class DecodeError
         lock (Nullability)
             return Nullability.Create(property).WriteState == NullabilityState.NotNull;
     }
-
-    public static IEnumerable<(string Name, PropertyInfo Property)> FieldsOf(Type type) =>
-        type.GetProperties()
-            .Select(property => (property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name, property))
-            .Where(field => field.Name is not null)
-            .Select(field => (field.Name!, field.property));
 
     static string Wanted(Type type) =>
         type switch

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using k8s;
 using k8s.Models;
 using Operator.Api;
@@ -86,54 +85,40 @@ public static class MemberMonitor
 [Resource("monitoring.coreos.com", "v1", "PodMonitor", "podmonitors")]
 public sealed record PodMonitor : IKubernetesObject<V1ObjectMeta>
 {
-    [JsonPropertyName("apiVersion")]
     public string ApiVersion { get; set; } = "monitoring.coreos.com/v1";
 
-    [JsonPropertyName("kind")]
     public string Kind { get; set; } = "PodMonitor";
 
-    [JsonPropertyName("metadata")]
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [JsonPropertyName("spec")]
     public required PodMonitorSpec Spec { get; init; }
 }
 
 public sealed record PodMonitorSpec : OpenSpec
 {
-    [JsonPropertyName("selector")]
     public V1LabelSelector? Selector { get; init; }
 
-    [JsonPropertyName("podMetricsEndpoints")]
     public IReadOnlyList<PodMetricsEndpoint>? PodMetricsEndpoints { get; init; }
 }
 
 public sealed record PodMetricsEndpoint : OpenSpec
 {
-    [JsonPropertyName("port")]
     public string? Port { get; init; }
 
-    [JsonPropertyName("path")]
     public string? Path { get; init; }
 
-    [JsonPropertyName("interval")]
     public string? Interval { get; init; }
 
-    [JsonPropertyName("relabelings")]
     public IReadOnlyList<MetricRelabeling>? Relabelings { get; init; }
 }
 
 public sealed record MetricRelabeling : OpenSpec
 {
-    [JsonPropertyName("sourceLabels")]
     public IReadOnlyList<string>? SourceLabels { get; init; }
 
-    [JsonPropertyName("separator")]
     public string? Separator { get; init; }
 
-    [JsonPropertyName("targetLabel")]
     public string? TargetLabel { get; init; }
 
-    [JsonPropertyName("replacement")]
     public string? Replacement { get; init; }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using k8s;
 using k8s.Models;
 using Operator.Api;
@@ -157,86 +156,64 @@ public static class ManagedCertificates
 [Resource("cert-manager.io", "v1", "Certificate", "certificates")]
 public sealed record ManagedCertificate : IKubernetesObject<V1ObjectMeta>
 {
-    [JsonPropertyName("apiVersion")]
     public string ApiVersion { get; set; } = "cert-manager.io/v1";
 
-    [JsonPropertyName("kind")]
     public string Kind { get; set; } = "Certificate";
 
-    [JsonPropertyName("metadata")]
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [JsonPropertyName("spec")]
     public required ManagedCertificateSpec Spec { get; init; }
 
     /// <summary>cert-manager's to write.</summary>
-    [JsonPropertyName("status")]
     public ManagedCertificateStatus? Status { get; init; }
 }
 
 public sealed record ManagedCertificateStatus
 {
-    [JsonPropertyName("conditions")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
 }
 
 public sealed record ManagedCertificateSpec : OpenSpec
 {
-    [JsonPropertyName("secretName")]
     public required string SecretName { get; init; }
 
-    [JsonPropertyName("secretTemplate")]
     public ManagedSecretTemplate? SecretTemplate { get; init; }
 
-    [JsonPropertyName("commonName")]
     public string? CommonName { get; init; }
 
-    [JsonPropertyName("dnsNames")]
     public IReadOnlyList<string>? DnsNames { get; init; }
 
-    [JsonPropertyName("ipAddresses")]
     public IReadOnlyList<string>? IpAddresses { get; init; }
 
-    [JsonPropertyName("duration")]
     public string? Duration { get; init; }
 
-    [JsonPropertyName("usages")]
     public IReadOnlyList<string>? Usages { get; init; }
 
-    [JsonPropertyName("privateKey")]
     public ManagedCertificateKey? PrivateKey { get; init; }
 
-    [JsonPropertyName("issuerRef")]
     public required ManagedCertificateIssuer IssuerRef { get; init; }
 }
 
 /// <summary>By its label the operator finds the Secret that comes of it.</summary>
 public sealed record ManagedSecretTemplate : OpenSpec
 {
-    [JsonPropertyName("labels")]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 }
 
 public sealed record ManagedCertificateKey : OpenSpec
 {
-    [JsonPropertyName("algorithm")]
     public string? Algorithm { get; init; }
 
-    [JsonPropertyName("size")]
     public int? Size { get; init; }
 
-    [JsonPropertyName("rotationPolicy")]
     public string? RotationPolicy { get; init; }
 }
 
 public sealed record ManagedCertificateIssuer
 {
-    [JsonPropertyName("name")]
     public required string Name { get; init; }
 
-    [JsonPropertyName("kind")]
     public string? Kind { get; init; }
 
-    [JsonPropertyName("group")]
     public string? Group { get; init; }
 }
