@@ -51,6 +51,6 @@ public static class RestoreContainer
     static IEnumerable<string> Above(StoreCluster cluster)
     {
         if (cluster.Status?.Restoration is { AboveRevision: var above and > 0 })
-            yield return string.Create(System.Globalization.CultureInfo.InvariantCulture, $"--above-revision={above}");
+            yield return $"--above-revision={above}";
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Backup;
@@ -86,6 +85,6 @@ sealed record RestoreMounts(
         if (restore.Time is { } time)
             yield return $"--to-time={time}";
         if (restore.Revision is { } revision)
-            yield return string.Create(CultureInfo.InvariantCulture, $"--to-revision={revision}");
+            yield return $"--to-revision={revision}";
     }
 }

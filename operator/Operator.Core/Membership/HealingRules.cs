@@ -1,4 +1,3 @@
-using System.Globalization;
 using Operator.Api;
 using Operator.Core.Model;
 
@@ -53,10 +52,7 @@ static class HealingRules
         lost.Loss!.Since - view.ObservedAt > ClocksDiffer
             ? $"by the operator's clock that is still to come ({lost.Loss.Since:u}), and {lost.Name} is not"
                 + " replaced before: set the clock of the operator's node right"
-            : string.Create(
-                CultureInfo.InvariantCulture,
-                $"{lost.Name} is replaced at {due:HH:mm:ss} UTC unless it comes back"
-            );
+            : $"{lost.Name} is replaced at {due:HH:mm:ss} UTC unless it comes back";
 
     public static bool GivesWay(Diagnosis diagnosis, OperationStatus operation) =>
         operation.Kind == Operations.Add

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Operator.Api;
 
 namespace Operator.Core.Model;
@@ -18,8 +17,8 @@ public static class Lifetime
     public static string Words(long seconds) =>
         (seconds % 3600, seconds % 60) switch
         {
-            (0, _) => string.Create(CultureInfo.InvariantCulture, $"{seconds / 3600}h"),
-            (_, 0) => string.Create(CultureInfo.InvariantCulture, $"{seconds / 60}m"),
-            _ => string.Create(CultureInfo.InvariantCulture, $"{seconds}s"),
+            (0, _) => $"{seconds / 3600}h",
+            (_, 0) => $"{seconds / 60}m",
+            _ => $"{seconds}s",
         };
 }

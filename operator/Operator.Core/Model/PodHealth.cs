@@ -1,4 +1,3 @@
-using System.Globalization;
 using k8s.Models;
 using Operator.Api;
 
@@ -241,11 +240,9 @@ public static class PodHealth
         && made > began + StuckAfter
             ? health with
             {
-                Message = string.Create(
-                    CultureInfo.InvariantCulture,
+                Message =
                     $"{health.Message}: its volume claim {claim.Metadata.Name} was deleted, and made anew at"
-                        + $" {made:HH:mm:ss} UTC"
-                ),
+                    + $" {made:HH:mm:ss} UTC",
             }
             : health;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Operator.Api;
 using Operator.Core.Model;
 
@@ -209,19 +208,13 @@ static class RepairRun
         if (Survivor(cluster, member) is not { } survivor)
             return $"{member} does not run, so it is not known what it has";
         var written = survivor.LastWrite is { } time ? $", last written at {time:yyyy-MM-ddTHH:mm:ssZ}" : "";
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"{member} has term {survivor.Term}, index {survivor.Index} and revision"
-                + $" {survivor.Revision}{written}{Newer(cluster, survivor)}"
-        );
+        return $"{member} has term {survivor.Term}, index {survivor.Index} and revision"
+            + $" {survivor.Revision}{written}{Newer(cluster, survivor)}";
     }
 
     static string Newer(StoreCluster cluster, SurvivorStatus survivor) =>
         cluster.Status?.Backup?.RecoverableRevision is { } backedUp && backedUp > survivor.Revision
-            ? string.Create(
-                CultureInfo.InvariantCulture,
-                $"; the backups have revision {backedUp}, so a StoreRestore from them loses less"
-            )
+            ? $"; the backups have revision {backedUp}, so a StoreRestore from them loses less"
             : "";
 
     static bool Says(StoreClusterStatus? status, string type) =>

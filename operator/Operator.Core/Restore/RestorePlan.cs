@@ -34,7 +34,7 @@ abstract record RestorePlan
         source switch
         {
             { Time: { } time } => $"the state of {time}",
-            { Revision: { } revision } => string.Create(CultureInfo.InvariantCulture, $"revision {revision}"),
+            { Revision: { } revision } => $"revision {revision}",
             _ => "the latest state that is backed up",
         };
 
@@ -147,22 +147,16 @@ abstract record RestorePlan
             return new Refused("the cluster has no backups yet; they are waited for");
         if (source.Revision > known.RecoverableRevision)
             return new Refused(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"revision {source.Revision} is not backed up; the newest that is, is {known.RecoverableRevision}"
-                )
+                $"revision {source.Revision} is not backed up; the newest that is, is {known.RecoverableRevision}"
             );
         if (source.Time is not { } text)
             return null;
         var time = DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
         if (known.Ambiguous?.FirstOrDefault(period => period.From <= time && time <= period.Until) is { } doubt)
             return new Refused(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{Text(time)} is ambiguous, because a member's clock was wrong or was changed. It may be any"
-                        + $" revision from {doubt.FirstRevision} to {doubt.LastRevision}: create another StoreRestore"
-                        + $" with spec.revision"
-                )
+                $"{Text(time)} is ambiguous, because a member's clock was wrong or was changed. It may be any"
+                    + $" revision from {doubt.FirstRevision} to {doubt.LastRevision}: create another StoreRestore"
+                    + $" with spec.revision"
             );
         return time > until
             ? new Refused(

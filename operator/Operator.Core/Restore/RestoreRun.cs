@@ -1,4 +1,3 @@
-using System.Globalization;
 using Operator.Api;
 using Operator.Core.Backup;
 using Operator.Core.Bootstrap;
@@ -326,11 +325,8 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = nul
 
     static string Kept(StoreRestoreStatus status) =>
         status.SafetyBackup is { Id: { } id } safety
-            ? string.Create(
-                CultureInfo.InvariantCulture,
-                $"; what was there before is in the backups of cluster {safety.BackupSetId} at"
-                    + $" {safety.Location}, with full backup {id} of revision {safety.Revision}"
-            )
+            ? $"; what was there before is in the backups of cluster {safety.BackupSetId} at"
+                + $" {safety.Location}, with full backup {id} of revision {safety.Revision}"
             : "";
 
     internal static StoreRestoreStatus Fail(StoreRestoreStatus status, string why, DateTime now) =>

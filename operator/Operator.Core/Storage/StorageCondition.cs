@@ -1,4 +1,3 @@
-using System.Globalization;
 using Operator.Api;
 using Operator.Core.Model;
 
@@ -105,10 +104,7 @@ static class StorageCondition
 
     static string Used(Diagnosis diagnosis, MemberName member) =>
         diagnosis.View.Reports[member] is { QuotaBytes: > 0 } report
-            ? string.Create(
-                CultureInfo.InvariantCulture,
-                $" ({report.DbInUseBytes / 1e6:0} of {report.QuotaBytes / 1e6:0} MB)"
-            )
+            ? $" ({report.DbInUseBytes / 1e6:0} of {report.QuotaBytes / 1e6:0} MB)"
             : "";
 
     static MemberName? Raised(Diagnosis diagnosis, Reason kind) =>

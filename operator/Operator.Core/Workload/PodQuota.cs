@@ -94,7 +94,5 @@ public static class PodQuota
         amounts?.TryGetValue(name, out var amount) == true ? amount.ToDecimal() : null;
 
     static string Text(decimal amount) =>
-        amount >= 1 << 20
-            ? string.Create(CultureInfo.InvariantCulture, $"{amount / (1 << 20):0.##}Mi")
-            : amount.ToString("0.###", CultureInfo.InvariantCulture);
+        amount >= 1 << 20 ? $"{amount / (1 << 20):0.##}Mi" : amount.ToString("0.###", CultureInfo.InvariantCulture);
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Operator.Api;
 using Operator.Core.Model;
 
@@ -21,7 +20,7 @@ static class ServerArguments
         void Add(string flag, object? value)
         {
             if (value is not null)
-                arguments.Add(string.Create(CultureInfo.InvariantCulture, $"--{flag}={value}"));
+                arguments.Add($"--{flag}={value}");
         }
 
         Add("quota-backend-bytes", Quota(spec, held));
