@@ -6,29 +6,22 @@ using Operator.Core.Bootstrap;
 namespace Operator.Core.Restore;
 
 /// <summary>Whether a StoreRestore can be done, and from what.</summary>
-abstract record RestorePlan
+static class RestorePlan
 {
-    RestorePlan() { }
-
-    /// <param name="Source">With <see cref="RestoreSpec.From"/> and all else that is needed.</param>
-    public sealed record Possible(RestoreSpec Source) : RestorePlan;
-
-    /// <param name="Message">Says what to do, or what is waited for.</param>
-    public sealed record Refused(string Message) : RestorePlan;
-
-    public static RestorePlan Of(StoreRestoreSpec spec, RestoreContext around, DateTime now) =>
-        InFuture(spec, now)
-        ?? NotNow(spec, around)
-        ?? (RestorePlan)(
-            SourceOf(spec, around) switch
-            {
-                RestoreSource.Awaited awaited => new Refused(awaited.Message),
-                RestoreSource.Found { Restore: var source } => Locked(source, around)
-                    ?? Beyond(source, around)
-                    ?? (RestorePlan)new Possible(Exact(source, around)),
-                _ => throw new System.Diagnostics.UnreachableException(),
-            }
-        );
+    /// <returns>The source with <see cref="RestoreSpec.From"/> and all else that is needed, or a refusal that says
+    /// what to do or what is awaited.</returns>
+    public static (RestoreSpec? Source, string? Refusal) Of(StoreRestoreSpec spec, RestoreContext around, DateTime now)
+    {
+        if ((InFuture(spec, now) ?? NotNow(spec, around)) is { } refusal)
+            return (null, refusal);
+        var resolved = SourceOf(spec, around);
+        if (resolved is RestoreSource.Awaited awaited)
+            return (null, awaited.Message);
+        var source = ((RestoreSource.Found)resolved).Restore;
+        return (Locked(source, around) ?? Beyond(source, around)) is { } obstacle
+            ? (null, obstacle)
+            : (Exact(source, around), null);
+    }
 
     public static string Words(RestoreSpec source) =>
         source switch
@@ -39,35 +32,29 @@ abstract record RestorePlan
         };
 
     /// <summary>CEL has no access to the current time.</summary>
-    static Refused? InFuture(StoreRestoreSpec spec, DateTime now) =>
+    static string? InFuture(StoreRestoreSpec spec, DateTime now) =>
         spec.Time is { } time && DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).UtcDateTime > now
-            ? new Refused($"spec.time is {time}, which is in the future")
+            ? $"spec.time is {time}, which is in the future"
             : null;
 
-    static Refused? NotNow(StoreRestoreSpec spec, RestoreContext around)
+    static string? NotNow(StoreRestoreSpec spec, RestoreContext around)
     {
         if (around.Cluster is not { } cluster)
-            return new Refused(
-                $"there is no StoreCluster {spec.Cluster} in this namespace; a new one begins with a backup by"
-                    + " spec.bootstrap.restore"
-            );
+            return $"there is no StoreCluster {spec.Cluster} in this namespace; a new one begins with a backup by"
+                + " spec.bootstrap.restore";
         if (cluster.Metadata.DeletionTimestamp is not null)
-            return new Refused(
-                $"StoreCluster {spec.Cluster} is being deleted; a new one begins with a backup by"
-                    + " spec.bootstrap.restore"
-            );
+            return $"StoreCluster {spec.Cluster} is being deleted; a new one begins with a backup by"
+                + " spec.bootstrap.restore";
         if (cluster.Status is not { } status || (status.FormedAt is null && status.Restoration is null))
-            return new Refused($"StoreCluster {spec.Cluster} has not formed yet");
+            return $"StoreCluster {spec.Cluster} has not formed yet";
         if (around.Other is { } other)
-            return new Refused(UnderWay(spec, other));
+            return UnderWay(spec, other);
         if (Stopped(cluster) is { } stopped)
-            return new Refused(stopped);
+            return stopped;
         return
             spec.SafetyBackup == StoreRestoreSpec.Required && status.FormedAt is not null && cluster.Spec.Backup is null
-            ? new Refused(
-                $"StoreCluster {spec.Cluster} has no spec.backup to take the safety backup with; give it one,"
-                    + " or make another StoreRestore with safetyBackup: None"
-            )
+            ? $"StoreCluster {spec.Cluster} has no spec.backup to take the safety backup with; give it one,"
+                + " or make another StoreRestore with safetyBackup: None"
             : null;
     }
 
@@ -122,18 +109,16 @@ abstract record RestorePlan
     /// <summary>
     /// The agents' Secret has no private key: it is said before a cluster is stopped that could then not be restored.
     /// </summary>
-    static Refused? Locked(RestoreSpec source, RestoreContext around) =>
+    static string? Locked(RestoreSpec source, RestoreContext around) =>
         around.Cluster is { Status.Backup.PublicKey: { } key, Spec.Backup.EncryptionKeySecret: { } agents }
         && source.EncryptionKeySecret == agents
-            ? new Refused(
-                $"the backups are encrypted for public key {key}, and Secret {agents.Name} does not hold its"
-                    + " private key; make another StoreRestore with the Secret that does in encryptionKeySecretRef"
-            )
+            ? $"the backups are encrypted for public key {key}, and Secret {agents.Name} does not hold its"
+                + " private key; make another StoreRestore with the Secret that does in encryptionKeySecretRef"
             : null;
 
     /// <summary>Of the cluster's own present backups it is known what they reach. Those of others, the restore itself
     /// judges.</summary>
-    public static Refused? Beyond(RestoreSpec source, RestoreContext around)
+    public static string? Beyond(RestoreSpec source, RestoreContext around)
     {
         var (status, backup) = (around.Cluster!.Status!, around.Cluster.Spec.Backup);
         if (status.ClusterId is null || source.BackupSetId is not { } id || source.From != backup?.Target)
@@ -144,30 +129,24 @@ abstract record RestorePlan
         )
             return null;
         if (known.RecoverableTo is not { } until || known.RecoverableFrom is not { } first)
-            return new Refused("the cluster has no backups yet; they are waited for");
+            return "the cluster has no backups yet; they are waited for";
         if (source.Revision > known.RecoverableRevision)
-            return new Refused(
-                $"revision {source.Revision} is not backed up; the newest that is, is {known.RecoverableRevision}"
-            );
+            return $"revision {source.Revision} is not backed up; the newest that is, is {known.RecoverableRevision}";
         if (source.Time is not { } text)
             return null;
         var time = DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
         if (known.Ambiguous?.FirstOrDefault(period => period.From <= time && time <= period.Until) is { } doubt)
-            return new Refused(
-                $"{Text(time)} is ambiguous, because a member's clock was wrong or was changed. It may be any"
-                    + $" revision from {doubt.FirstRevision} to {doubt.LastRevision}: create another StoreRestore"
-                    + $" with spec.revision"
-            );
+            return $"{Text(time)} is ambiguous, because a member's clock was wrong or was changed. It may be any"
+                + $" revision from {doubt.FirstRevision} to {doubt.LastRevision}: create another StoreRestore"
+                + $" with spec.revision";
         return time > until
-            ? new Refused(
-                $"what was written until {text} is not backed up yet, only what was until {until:u}; it is waited for"
-            )
+            ? $"what was written until {text} is not backed up yet, only what was until {until:u}; it is waited for"
             : Before(first, time, known.Older ?? [], status);
     }
 
     /// <summary>Older moments are single ones. Who asks for another is told before anything is given up.</summary>
     /// <param name="first">From here on there is every moment. In whole seconds, rounded up.</param>
-    static Refused? Before(
+    static string? Before(
         DateTimeOffset first,
         DateTimeOffset time,
         IReadOnlyList<RecoveryWindow> older,
@@ -181,10 +160,8 @@ abstract record RestorePlan
             var after = older.FirstOrDefault(moments => moments.From > time)?.From ?? first;
             return time - before.Until < RecoveryWindow.NearMost
                 ? null
-                : new Refused(
-                    $"the state of {Text(time)} is not kept; the nearest that are, are of {Text(before.Until)}"
-                        + $" and {Text(after)}: make another StoreRestore with one of these two"
-                );
+                : $"the state of {Text(time)} is not kept; the nearest that are, are of {Text(before.Until)}"
+                    + $" and {Text(after)}: make another StoreRestore with one of these two";
         }
         var formerly = status.Restoration?.FormerClusterId is { } former
             ? $"; before that the cluster was {former}: make another StoreRestore with that backupSetID"
@@ -192,11 +169,9 @@ abstract record RestorePlan
         // There may be more than were told.
         return older.Count == RecoveryWindow.Most
             ? null
-            : new Refused(
-                $"the oldest backup of cluster {status.ClusterId} is of"
-                    + $" {Text(older is [var oldest, ..] ? oldest.From : first)}, and spec.time is"
-                    + $" {Text(time)}{formerly}"
-            );
+            : $"the oldest backup of cluster {status.ClusterId} is of"
+                + $" {Text(older is [var oldest, ..] ? oldest.From : first)}, and spec.time is"
+                + $" {Text(time)}{formerly}";
     }
 
     /// <summary>As spec.time takes it.</summary>

@@ -86,16 +86,16 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = nul
 
     static StoreRestoreStatus Plan(StoreRestore restore, StoreRestoreStatus status, RestoreContext around, DateTime now)
     {
-        var plan = RestorePlan.Of(restore.Spec, around, now);
-        if (plan is RestorePlan.Refused refused)
+        var (source, refusal) = RestorePlan.Of(restore.Spec, around, now);
+        if (refusal is not null)
             return new StoreRestoreStatus
             {
                 Phase = StoreRestoreStatus.Pending,
-                Message = refused.Message,
+                Message = refusal,
                 ClusterUid = around.Cluster?.Metadata.Uid ?? status.ClusterUid,
                 Conditions = status.Conditions,
             };
-        var (cluster, source) = (around.Cluster!, ((RestorePlan.Possible)plan).Source);
+        var cluster = around.Cluster!;
         var fresh =
             status.PlannedAt is not { } at
             || now - at >= PlanAnew
@@ -195,8 +195,12 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = nul
         return run.Status.Phase switch
         {
             // Meanwhile an agent may have found that parts of the backups are gone.
-            StoreBackupStatus.Succeeded when RestorePlan.Beyond(status.Source!, around) is { Message: var gone } =>
-                new RestoreRun(taken with { Message = $"nothing was changed yet: {gone}" }),
+            StoreBackupStatus.Succeeded when RestorePlan.Beyond(status.Source!, around) is { } gone => new RestoreRun(
+                taken with
+                {
+                    Message = $"nothing was changed yet: {gone}",
+                }
+            ),
             StoreBackupStatus.Succeeded => new RestoreRun(
                 taken with
                 {
