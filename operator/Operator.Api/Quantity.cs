@@ -32,6 +32,10 @@ public readonly partial record struct Quantity(string Text)
 
     public ResourceQuantity ToResourceQuantity() => new(Text);
 
+    /// <summary>An entry of a Kubernetes resource list; null if it is absent.</summary>
+    public static decimal? Amount(IDictionary<string, ResourceQuantity>? list, string name) =>
+        list?.TryGetValue(name, out var amount) == true ? amount.ToDecimal() : null;
+
     public override string ToString() => Text;
 
     static double Factor(string suffix) =>

@@ -40,22 +40,21 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask = null)
                     now
                 )
             );
-        var run = new BackupRun(status);
+
         if (status.Phase != StoreBackupStatus.Running || status.StartedAt is not { } started)
-            return run with { Status = Start(backup, status.StartedAt, cluster, agents, now) };
+            return new BackupRun(Start(backup, status.StartedAt, cluster, agents, now));
         if (Overtaken(status, cluster) is { } overtaken)
-            return run with { Status = Fail(status, overtaken, now) };
+            return new BackupRun(Fail(status, overtaken, now));
         if (Seen(agents, cluster) is { LastFull: { } full } newest && IsNewer(full, status.After, started))
-            return run with { Status = Succeed(status, newest, full, now) };
+            return new BackupRun(Succeed(status, newest, full, now));
         if (now - started >= TimeSpan.FromSeconds(backup.Spec.TimeoutSeconds))
-            return run with
-            {
-                Status = Fail(
+            return new BackupRun(
+                Fail(
                     status,
                     $"it was not there after {backup.Spec.TimeoutSeconds} s: {Wait(cluster, agents, refused)}",
                     now
-                ),
-            };
+                )
+            );
         return new BackupRun(status with { Message = Wait(cluster, agents, refused) }, Asked(agents));
     }
 

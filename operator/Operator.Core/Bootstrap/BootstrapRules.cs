@@ -238,16 +238,10 @@ static class BootstrapRules
                 BootstrapReasons.VolumePending,
                 $"volume claim {seed.Name.Claim} never had a volume, and is made anew"
             );
+        var mode = BootstrapMode.Form(seed.Name, view.Namespace);
+        var rendered = DesiredStatefulSet.Member(view, seed.Name, mode, seed.Set);
         if (seed.Set is null)
-            return new Step.Apply(
-                DesiredStatefulSet.Member(view, seed.Name, BootstrapMode.Form(seed.Name, view.Namespace), set: null)
-            );
-        var rendered = DesiredStatefulSet.Member(
-            view,
-            seed.Name,
-            BootstrapMode.Form(seed.Name, view.Namespace),
-            seed.Set
-        );
+            return new Step.Apply(rendered);
         if (
             seed is { HasWantedTemplate: false, Pod.Metadata.DeletionTimestamp: null }
             && PodDryRun.Of(view, seed, rendered) is { } tried

@@ -202,22 +202,19 @@ public static class PodHealth
     public static Health KeepCause(Health health, V1Pod? pod, MemberName member, MemberStatus? before, DateTime now)
     {
         var store = StoreStatus(pod);
-        return before?.Reason switch
-        {
-            { } last
-                when last == Reason.ImagePullFailed
-                    && health.Reason == last
-                    && store?.State?.Waiting?.Reason == "ImagePullBackOff" => health with
-            {
-                Message = before.Message!,
-            },
-            { } last
-                when last == Reason.CrashLooping
-                    && health.Reason.IsAnyOf(Reason.Exited, Reason.Starting, Reason.ReadinessFailed)
-                    && (store?.State?.Terminated ?? store?.LastState?.Terminated) is { } exit
-                    && !(now - store!.State?.Running?.StartedAt >= StuckAfter) => StoreExit.CrashLoop(exit, member),
-            _ => health,
-        };
+        if (
+            before?.Reason == Reason.ImagePullFailed
+            && health.Reason == Reason.ImagePullFailed
+            && store?.State?.Waiting?.Reason == "ImagePullBackOff"
+        )
+            return health with { Message = before.Message! };
+        return
+            before?.Reason == Reason.CrashLooping
+            && health.Reason.IsAnyOf(Reason.Exited, Reason.Starting, Reason.ReadinessFailed)
+            && (store?.State?.Terminated ?? store?.LastState?.Terminated) is { } exit
+            && !(now - store!.State?.Running?.StartedAt >= StuckAfter)
+            ? StoreExit.CrashLoop(exit, member)
+            : health;
     }
 
     /// <param name="resources">The field that limits its memory.</param>

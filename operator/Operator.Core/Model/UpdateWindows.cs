@@ -10,18 +10,10 @@ static class UpdateWindows
     {
         if (view.Spec.Update.Windows is not { Count: > 0 } windows)
             return null;
-        var times = windows
-            .Select(window => (Window: window, Times: Times(window)))
-            .Where(window => window.Times is not null)
-            .ToList();
         var now = view.ObservedAt;
-        if (
-            times.Any(window =>
-                window.Times!.LastWithin(now - TimeSpan.FromSeconds(window.Window.DurationSeconds), now) is not null
-            )
-        )
+        if (windows.Any(window => Times(window)?.LastWithin(now.AddSeconds(-window.DurationSeconds), now) is not null))
             return null;
-        var next = times.Min(window => window.Times!.After(now));
+        var next = windows.Min(window => Times(window)?.After(now));
         return new Decision.Decline(
             Reason.OutsideUpdateWindow,
             next is null
@@ -33,7 +25,7 @@ static class UpdateWindows
     /// <summary>Null when every window can be read.</summary>
     public static string? Check(UpdateSpec update)
     {
-        foreach (var (window, at) in (update.Windows ?? []).Select((window, at) => (window, at)))
+        foreach (var (at, window) in (update.Windows ?? []).Index())
         {
             var path = $"spec.update.windows[{at}]";
             if (CronTimes.ZoneOf(window.TimeZone) is not { } zone)

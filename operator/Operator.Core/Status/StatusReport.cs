@@ -17,7 +17,7 @@ public static class StatusReport
         var generation = view.Cluster.Metadata.Generation;
         var ready = ReadyCondition.Judge(diagnosis, plan);
         var progress = ClusterProgress.Condition(diagnosis, plan, ready, error);
-        var version = view.Reports.Values.Select(report => report.Version).Min(VersionOrder.Instance);
+        var version = Lowest(view.Reports.Values.Select(report => report.Version));
         V1Condition? Condition(string type, ConditionValue? value) =>
             value is null
                 ? null
@@ -107,17 +107,11 @@ public static class StatusReport
             Reason = member.Ready ? null : member.Health.Reason,
             Message = member.Ready ? null : member.Health.Message,
         };
-}
 
-/// <summary>3.10.0 is more than 3.9.0; text that is no version sorts before all that are.</summary>
-sealed class VersionOrder : IComparer<string>
-{
-    public static readonly VersionOrder Instance = new();
-
-    public int Compare(string? x, string? y)
-    {
-        var left = Version.TryParse(x?.Split('-')[0], out var parsedLeft) ? parsedLeft : null;
-        var right = Version.TryParse(y?.Split('-')[0], out var parsedRight) ? parsedRight : null;
-        return left == right ? string.CompareOrdinal(x, y) : Comparer<Version>.Default.Compare(left, right);
-    }
+    /// <summary>3.10.0 is more than 3.9.0; text that is no version sorts before all that are.</summary>
+    static string? Lowest(IEnumerable<string> versions) =>
+        versions
+            .OrderBy(text => Version.TryParse(text.Split('-')[0], out var parsed) ? parsed : null)
+            .ThenBy(text => text, StringComparer.Ordinal)
+            .FirstOrDefault();
 }

@@ -64,9 +64,7 @@ static class VolumeSizes
 
     /// <summary>What a claim asks for; null when it does not say.</summary>
     public static decimal? Requested(V1PersistentVolumeClaim claim) =>
-        claim.Spec?.Resources?.Requests is { } requests && requests.TryGetValue("storage", out var size)
-            ? size.ToDecimal()
-            : null;
+        Quantity.Amount(claim.Spec?.Resources?.Requests, "storage");
 
     /// <summary>What a claim has, which may be less than it asks for; null when it says neither. Where the volume has
     /// grown and its file system has not, that grows before the next pod starts.</summary>
@@ -117,8 +115,5 @@ static class VolumeSizes
     static decimal? Used(V1PersistentVolumeClaim claim) =>
         Requested(claim) < Held(claim) ? Requested(claim) : Held(claim);
 
-    static decimal? Capacity(V1PersistentVolumeClaim claim) =>
-        claim.Status?.Capacity is { } capacity && capacity.TryGetValue("storage", out var size)
-            ? size.ToDecimal()
-            : null;
+    static decimal? Capacity(V1PersistentVolumeClaim claim) => Quantity.Amount(claim.Status?.Capacity, "storage");
 }

@@ -36,8 +36,6 @@ public sealed record CertificateAuthority(Certificate Current, Certificate? Next
     /// <summary>Null when the Secret does not hold one.</summary>
     public static CertificateAuthority? Read(V1Secret? secret)
     {
-        if (secret is null)
-            return null;
         var current = Certificate.Read(secret, CertificateEntry, KeyEntry)
             ?? Certificate.Read(secret, CertificateEntry, keyEntry: null);
         if (current is null)

@@ -33,21 +33,15 @@ public static class TlsView
 
         /// <summary>The Secret that a member shows on a side; null when it is not there.</summary>
         public V1Secret? Shown(MemberName member, TlsSide side) =>
-            view.Spec.Issuer(side) switch
-            {
-                { Provided: { } refs } => view.Tls.ExternalSecrets.GetValueOrDefault(refs.Member.Name),
-                _ => view.Issued(side, SecretNames.Member(member, side)),
-            };
+            view.Spec.Issuer(side).Provided is { } refs
+                ? view.Tls.ExternalSecrets.GetValueOrDefault(refs.Member.Name)
+                : view.Issued(side, SecretNames.Member(member, side));
 
         /// <summary>The Secret that the operator shows to members; null when it is not there.</summary>
         public V1Secret? ShownByOperator =>
-            view.Spec.Issuer(TlsSide.Client) switch
-            {
-                { Provided: { } refs } => view.Tls.ExternalSecrets.GetValueOrDefault(
-                    ProvidedCertificates.OfOperator(refs)
-                ),
-                _ => view.Issued(TlsSide.Client, SecretNames.Operator(view.Name)),
-            };
+            view.Spec.Issuer(TlsSide.Client).Provided is { } refs
+                ? view.Tls.ExternalSecrets.GetValueOrDefault(ProvidedCertificates.OfOperator(refs))
+                : view.Issued(TlsSide.Client, SecretNames.Operator(view.Name));
 
         /// <summary>The Secret of a certificate that the operator signed, or had cert-manager sign; null when it is not
         /// there.</summary>

@@ -5,13 +5,11 @@ namespace Operator.Core.Tls;
 /// <summary>The checks of spec.tls that CEL in Kubernetes 1.29 cannot express.</summary>
 static class TlsValidation
 {
-    public static string? Check(StoreCluster cluster) => Names(cluster.Spec.Tls.ExtraSans);
-
     /// <summary>Names must be in canonical form. Otherwise they would never match those in the certificate, which
     /// would be reissued on every reconcile.</summary>
-    static string? Names(IReadOnlyList<string>? names)
+    public static string? Check(StoreCluster cluster)
     {
-        foreach (var name in names ?? [])
+        foreach (var name in cluster.Spec.Tls.ExtraSans ?? [])
         {
             var host = name.StartsWith("*.", StringComparison.Ordinal) ? name[2..] : name;
             var kind = Uri.CheckHostName(host);

@@ -31,15 +31,14 @@ public static class ContainerResources
     public static V1ResourceRequirements Agent(StoreClusterSpec spec)
     {
         var store = Store(spec);
-        decimal? Amount(IDictionary<string, ResourceQuantity>? list, string name) =>
-            list?.TryGetValue(name, out var quantity) == true ? quantity.ToDecimal() : null;
-        var cpuLimit = Amount(store.Limits, Cpu);
-        var memoryLimit = Amount(store.Limits, Memory)
-            ?? Math.Max(Amount(store.Requests, Memory) ?? 0, DefaultMemoryLimit);
+
+        var cpuLimit = Quantity.Amount(store.Limits, Cpu);
+        var memoryLimit = Quantity.Amount(store.Limits, Memory)
+            ?? Math.Max(Quantity.Amount(store.Requests, Memory) ?? 0, DefaultMemoryLimit);
         return Build(
             spec.Backup!.Resources,
             OfTemplate(spec, ContainerNames.Agent),
-            (Cpu, Cores((Amount(store.Requests, Cpu) ?? cpuLimit) / 10)!, Cores(cpuLimit / 4)),
+            (Cpu, Cores((Quantity.Amount(store.Requests, Cpu) ?? cpuLimit) / 10)!, Cores(cpuLimit / 4)),
             (Memory, Bytes(Math.Min(64 * MiB, memoryLimit)), Bytes(memoryLimit))
         );
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using k8s.Models;
+using Operator.Api;
 
 namespace Operator.Core.Workload;
 
@@ -22,7 +23,7 @@ public static class PodQuota
             let freed = old.Status?.Phase is not ("Failed" or "Succeeded") && Applies(quota, old.Spec, [])
                 ? Usage(old.Spec, hard.Key, [])
                 : 0
-            let used = Amount(quota.Status?.Used, hard.Key) ?? 0
+            let used = Quantity.Amount(quota.Status?.Used, hard.Key) ?? 0
             where needed > 0 && hard.Value.ToDecimal() - used + freed < needed
             select $"ResourceQuota {quota.Metadata.Name} limits {hard.Key} to {hard.Value}, of which {Text(used)} is"
                 + $" used and {Text(freed)} would be freed, but the new pod needs {Text(needed)}. Raise the quota or"
@@ -73,9 +74,10 @@ public static class PodQuota
         var fallback = ranges
             .SelectMany(range => range.Spec.Limits ?? [])
             .Where(item => item.Type == "Container")
-            .Max(item => Amount(isLimit ? item.DefaultProperty : item.DefaultRequest, resource));
+            .Max(item => Quantity.Amount(isLimit ? item.DefaultProperty : item.DefaultRequest, resource));
         decimal? Own(V1ResourceRequirements? resources) =>
-            (isLimit ? null : Amount(resources?.Requests, resource)) ?? Amount(resources?.Limits, resource);
+            (isLimit ? null : Quantity.Amount(resources?.Requests, resource))
+            ?? Quantity.Amount(resources?.Limits, resource);
         decimal Of(V1Container container) => Own(container.Resources) ?? fallback ?? 0;
 
         // Init containers run one at a time, next to the native sidecars that precede them.
@@ -87,11 +89,8 @@ public static class PodQuota
         }
 
         var total = Own(pod.Resources) ?? Math.Max(peak, sidecars + pod.Containers.Sum(Of));
-        return total + (Amount(pod.Overhead, resource) ?? 0);
+        return total + (Quantity.Amount(pod.Overhead, resource) ?? 0);
     }
-
-    static decimal? Amount(IDictionary<string, ResourceQuantity>? amounts, string name) =>
-        amounts?.TryGetValue(name, out var amount) == true ? amount.ToDecimal() : null;
 
     static string Text(decimal amount) =>
         amount >= 1 << 20 ? $"{amount / (1 << 20):0.##}Mi" : amount.ToString("0.###", CultureInfo.InvariantCulture);
