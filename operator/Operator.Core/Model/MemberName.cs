@@ -41,9 +41,7 @@ public readonly record struct MemberName(string Cluster, int Number) : IComparab
         pod.EndsWith("-0", StringComparison.Ordinal) ? Parse(cluster, pod[..^2]) : null;
 
     public static MemberName? OfClaim(string cluster, string claim) =>
-        claim.StartsWith("data-", StringComparison.Ordinal) && claim.EndsWith("-0", StringComparison.Ordinal)
-            ? MemberName.Parse(cluster, claim["data-".Length..^"-0".Length])
-            : null;
+        claim.StartsWith("data-", StringComparison.Ordinal) ? OfPod(cluster, claim["data-".Length..]) : null;
 
     /// <summary>The member that a peer URL belongs to. A member that was added but has not started has no name in the
     /// member list, only its URL.</summary>

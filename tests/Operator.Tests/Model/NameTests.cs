@@ -19,6 +19,13 @@ public sealed class NameTests
         Assert.Equal(number, MemberName.Parse("orders", name)?.Number);
 
     [Theory]
+    [InlineData("data-orders-3-0", 3)]
+    [InlineData("data-orders-3", null)]
+    [InlineData("data-0", null)]
+    public void A_PVC_name_identifies_its_member(string claim, int? number) =>
+        Assert.Equal(number, MemberName.OfClaim("orders", claim)?.Number);
+
+    [Theory]
     [InlineData("http://orders-3-0.orders-peers.shop.svc:2380", 3)]
     [InlineData("http://10.0.0.1:2380", null)]
     [InlineData("nonsense", null)]
