@@ -95,7 +95,7 @@ sealed class CommandApplier(
         return command.OperationCase switch
         {
             Operation.Put => Put(PutFields.Of(command.Put), out response),
-            Operation.Txn => Txn(command.Txn, out response),
+            Operation.Txn => keys.Txn(command.Txn, out response),
             Operation.DeleteRange => DeleteRange(command.DeleteRange, out response),
             Operation.Restore => restores.Run(command, out response),
             Operation.Compaction => Compact(command.Compaction, out response),
@@ -127,13 +127,6 @@ sealed class CommandApplier(
     {
         var error = keys.Check(request);
         response = error == StoreError.None ? keys.Put(request) : null;
-        return error;
-    }
-
-    StoreError Txn(TxnRequest request, out IMessage? response)
-    {
-        var error = keys.Txn(request, out var txnResponse);
-        response = txnResponse;
         return error;
     }
 

@@ -105,7 +105,7 @@ readonly struct CostEstimator(RangeReader reader, long costMax)
             keys = exactly
                 ? Math.Max(keys, IndexReader.Count(reader.Root, range, request.Revision))
                 : IndexReader.CountEntries(reader.Root, range);
-        return request.Limit > 0 && PlainRange.Fits(request) ? Math.Min(request.Limit, keys) : keys;
+        return request.Limit > 0 && RangeReader.IsPlain(request) ? Math.Min(request.Limit, keys) : keys;
     }
 
     long Looks(Compare compare)
@@ -119,13 +119,7 @@ readonly struct CostEstimator(RangeReader reader, long costMax)
     /// <summary>They are read, and compared, though the answer does not have them: a kilobyte takes as long as a look
     /// at a key. So they are counted beyond what an answer may take.</summary>
     long LooksAtValues(KeyRange range, long revision) =>
-        new CostEstimator(reader, CommandCost.LooksMax << 10).Weigh(
-            range,
-            revision,
-            long.MaxValue,
-            isSelected: false,
-            keysOnly: false
-        ) >> 10;
+        new CostEstimator(reader, CommandCost.LooksMax << 10).Weigh(range, revision) >> 10;
 
     long Looks(RangeRequest request)
     {
@@ -156,9 +150,7 @@ readonly struct CostEstimator(RangeReader reader, long costMax)
         var weight = default(CommandCost);
         for (
             var i = 0;
-            i < operations.Count
-                && weight is { AnswerCost: var cost, Looks: <= CommandCost.LooksMax }
-                && cost <= costMax;
+            i < operations.Count && weight.Looks <= CommandCost.LooksMax && weight.AnswerCost <= costMax;
             i++
         )
             weight += operations[i].RequestCase switch
@@ -174,15 +166,13 @@ readonly struct CostEstimator(RangeReader reader, long costMax)
 
     /// <summary>With ignore_value a few bytes of request copy a whole value.</summary>
     long Weigh(PutRequest request) =>
-        request.PrevKv || request.IgnoreValue
-            ? Weigh(new(request.Key.Span, []), reader.Current, long.MaxValue, isSelected: false, false)
-            : 0;
+        request.PrevKv || request.IgnoreValue ? Weigh(new(request.Key.Span, []), reader.Current) : 0;
 
     CommandCost Weigh(DeleteRangeRequest request)
     {
         var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
         return new(
-            request.PrevKv ? Weigh(range, reader.Current, long.MaxValue, isSelected: false, keysOnly: false) : 0,
+            request.PrevKv ? Weigh(range, reader.Current) : 0,
             range.IsSingle ? 1 : IndexReader.Count(reader.Root, range, reader.Current)
         );
     }
@@ -200,13 +190,19 @@ readonly struct CostEstimator(RangeReader reader, long costMax)
             new(request.Key.Span, request.RangeEnd.Span),
             request.Revision <= 0 ? reader.Current : request.Revision,
             request.Limit > 0 ? request.Limit : long.MaxValue,
-            isSelected: !PlainRange.Fits(request),
+            isSelected: !RangeReader.IsPlain(request),
             request.KeysOnly
         );
         return new(cost, 0, looks);
     }
 
-    long Weigh(KeyRange range, long revision, long limit, bool isSelected, bool keysOnly)
+    long Weigh(
+        KeyRange range,
+        long revision,
+        long limit = long.MaxValue,
+        bool isSelected = false,
+        bool keysOnly = false
+    )
     {
         var rows = new Rows(reader, revision, limit, isSelected, keysOnly, costMax);
         IndexReader.Walk(reader.Root, range, revision, descending: false, ref rows);

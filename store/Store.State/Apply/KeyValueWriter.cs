@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 
@@ -72,7 +73,7 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
         }
     }
 
-    public StoreError Txn(TxnRequest request, out TxnResponse? response)
+    public StoreError Txn(TxnRequest request, out IMessage? response)
     {
         response = null;
         if (CostEstimator.IsTooLong(store.Reader, request))
@@ -82,8 +83,9 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
         var error = plan.Check(store.Reader, leases, request);
         if (error != StoreError.None)
             return error;
-        response = TxnExecutor.Run(plan, request, this);
-        response.Header.Revision = store.Reader.Current;
+        var result = TxnExecutor.Run(plan, request, this);
+        result.Header.Revision = store.Reader.Current;
+        response = result;
         return StoreError.None;
     }
 

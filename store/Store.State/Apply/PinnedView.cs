@@ -86,9 +86,7 @@ public sealed class PinnedView : IDisposable
     internal static PinnedView? TryPin(StateView view, ViewSources published, RangeReader reader)
     {
         var snapshot = published.Engine.Snapshot();
-        var applied = snapshot.Get(Table.Meta, MetaKeys.Applied) is { } row
-            ? StateMetadata.Decode(row)
-            : StateMetadata.New;
+        var applied = StateMetadata.Of(snapshot.Get(Table.Meta, MetaKeys.Applied));
         if (applied.Index == view.Applied.Value)
             return new(view, published, snapshot, reader, applied);
         snapshot.Dispose();
@@ -102,22 +100,13 @@ public sealed class PinnedView : IDisposable
     public uint MarkOf(Revision revision)
     {
         var crc = Crc32C.Start;
-        foreach (
-            var (key, row) in snapshot.Scan(
-                Table.Revisions,
-                Row.EngineKey(new(revision, 0)),
-                Row.EngineKey(new(revision.Next, 0))
-            )
-        )
+        foreach (var (key, row) in Scan(revision, revision.Next))
             crc = Crc32C.Add(Crc32C.Add(crc, key), Row.KeyValue(Row.Checked(row)).Span);
         return Crc32C.Finish(crc);
     }
 
     /// <summary>CRC-32C over keys and values up to this view's revision, as etcd computes HashKV.</summary>
-    public uint HashKv() =>
-        HashReader
-            .Hash(end => snapshot.Scan(Table.Revisions, Array.Empty<byte>(), end), Reader, Reader.Current)!
-            .Value.Hash;
+    public uint HashKv() => HashReader.Hash(RowsUpTo, Reader, Reader.Current)!.Value.Hash;
 
     /// <summary>
     /// HashKV of the revision of a compaction, as it was right before it. For those of
@@ -125,15 +114,7 @@ public sealed class PinnedView : IDisposable
     /// </summary>
     public HashResult HashKvBefore(Compaction compaction) =>
         HashReader
-            .Hash(
-                end => snapshot.Scan(Table.Revisions, Array.Empty<byte>(), end),
-                Reader with
-                {
-                    Compacted = compaction.Before.Value,
-                },
-                compaction.At.Value,
-                compacting: true
-            )!
+            .Hash(RowsUpTo, Reader with { Compacted = compaction.Before.Value }, compaction.At.Value, compacting: true)!
             .Value;
 
     /// <summary>
@@ -145,18 +126,17 @@ public sealed class PinnedView : IDisposable
     {
         var recent = published.Tail.Newest(after.Value, View.Revision.Value);
         Revision behind = new(View.Revision.Value + 1 - recent.Count);
-        foreach (
-            var (key, row) in snapshot.Scan(
-                Table.Revisions,
-                Row.EngineKey(new(after.Next, 0)),
-                Row.EngineKey(new(behind, 0))
-            )
-        )
+        foreach (var (key, row) in Scan(after.Next, behind))
             yield return (Row.ReadKey(key), Row.Checked(row));
         for (var i = recent.Count - 1; i >= 0; i--)
             foreach (var change in recent[i])
                 yield return (change.Id, change.Row);
     }
+
+    IEnumerable<EngineRow> Scan(Revision from, Revision end) =>
+        snapshot.Scan(Table.Revisions, Row.EngineKey(new(from, 0)), Row.EngineKey(new(end, 0)));
+
+    IEnumerable<EngineRow> RowsUpTo(byte[] end) => snapshot.Scan(Table.Revisions, Array.Empty<byte>(), end);
 
     public void Dispose() => snapshot.Dispose();
 }

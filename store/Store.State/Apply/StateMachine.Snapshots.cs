@@ -13,9 +13,7 @@ public sealed partial class StateMachine
     /// made beside the writer.</summary>
     public static SnapshotMetadata PointOf(IKeyValueEngine engine)
     {
-        var applied = engine.Get(Table.Meta, MetaKeys.Applied) is { } row
-            ? StateMetadata.Decode(row)
-            : StateMetadata.New;
+        var applied = StateMetadata.Of(engine.Get(Table.Meta, MetaKeys.Applied));
         var members = new ClusterTable(new());
         members.Restore(engine);
         return new(new(applied.Index), new(applied.Term), members.Config);

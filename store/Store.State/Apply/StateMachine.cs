@@ -222,7 +222,7 @@ public sealed partial class StateMachine
         auth.Restore(engine);
         leases.Restore(engine);
         compactor.Restore();
-        var state = engine.Get(Table.Meta, MetaKeys.Applied) is { } row ? StateMetadata.Decode(row) : StateMetadata.New;
+        var state = StateMetadata.Of(engine.Get(Table.Meta, MetaKeys.Applied));
         (Applied, AppliedTerm) = (new(state.Index), new(state.Term));
         batch.Hash = state.Hash;
         trail.Add(Applied, state.Hash);

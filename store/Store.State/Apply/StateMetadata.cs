@@ -45,6 +45,9 @@ readonly record struct StateMetadata(
         return bytes;
     }
 
+    /// <param name="row">Null in an engine that has applied nothing.</param>
+    public static StateMetadata Of(byte[]? row) => row is null ? New : Decode(row);
+
     public static StateMetadata Decode(byte[] bytes)
     {
         StateFormat.RequireKnown(bytes.Length == 0 ? (byte)0 : bytes[0]);

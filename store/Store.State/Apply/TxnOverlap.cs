@@ -38,14 +38,11 @@ static class TxnOverlap
     {
         if (!TryCollect(nested.Success, out var success) || !TryCollect(nested.Failure, out var failure))
             return false;
+        success.Puts.UnionWith(failure.Puts);
         foreach (var key in success.Puts)
             if (changed.Puts.Contains(key) || changed.IsDeleted(key))
                 return false;
-        foreach (var key in failure.Puts)
-            if (changed.Puts.Contains(key) || changed.IsDeleted(key))
-                return false;
         changed.Puts.UnionWith(success.Puts);
-        changed.Puts.UnionWith(failure.Puts);
         changed.Deletes.AddRange(success.Deletes);
         changed.Deletes.AddRange(failure.Deletes);
         return true;

@@ -35,7 +35,7 @@ sealed class AuthRunner(AuthTable auth, LeaseTable leases)
                 auth.Enable(command.AuthEnable.IfAuthRevision),
                 (IMessage)new AuthEnableResponse { Header = header }
             ),
-            Kind.AuthDisable => (Disable(), new AuthDisableResponse { Header = header }),
+            Kind.AuthDisable => (auth.Disable(), new AuthDisableResponse { Header = header }),
             Kind.TokenGrant => (
                 CheckGrant(command.TokenGrant),
                 new AuthenticateResponse { Header = header, Token = TokenOf(command.TokenGrant, index) }
@@ -80,12 +80,6 @@ sealed class AuthRunner(AuthTable auth, LeaseTable leases)
         command.TokenGrant is { } grant
             ? new GrantedToken(TokenOf(grant, index), grant.User, auth.View.Revision)
             : null;
-
-    StoreError Disable()
-    {
-        auth.Disable();
-        return StoreError.None;
-    }
 
     StoreError Add(UserPassword user) => auth.AddUser(user.Name, user.Hash.Memory, user.NoPassword);
 

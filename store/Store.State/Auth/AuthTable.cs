@@ -53,10 +53,11 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    public void Disable()
+    public StoreError Disable()
     {
         if (View.Enabled)
             Advance(View with { Enabled = false });
+        return StoreError.None;
     }
 
     /// <summary>UserEmpty, UserAlreadyExists.</summary>
@@ -204,13 +205,6 @@ sealed class AuthTable(AppliedBatch batch)
         batch.Put(Table.Meta, MetaKeys.Auth, Encode(next));
     }
 
-    internal static byte[] Encode(AuthView view)
-    {
-        var row = new byte[RowBytes];
-        row[0] = Format;
-        row[1] = view.Enabled ? (byte)1 : (byte)0;
-        BinaryPrimitives.WriteUInt64BigEndian(row.AsSpan(2), view.Revision);
-        BinaryPrimitives.WriteUInt64BigEndian(row.AsSpan(10), view.EnabledSince);
-        return row;
-    }
+    internal static byte[] Encode(AuthView view) =>
+        [Format, view.Enabled ? (byte)1 : (byte)0, .. BigEndian.Of(view.Revision), .. BigEndian.Of(view.EnabledSince)];
 }

@@ -48,13 +48,7 @@ public sealed record AuthUser(
         );
 
     /// <summary>Format, <see cref="PasswordSince"/>, then the message.</summary>
-    internal byte[] Encode()
-    {
-        var header = new byte[HeaderBytes];
-        header[0] = Format;
-        BinaryPrimitives.WriteUInt64BigEndian(header.AsSpan(1), PasswordSince);
-        return [.. header, .. ToMessage().ToByteArray()];
-    }
+    internal byte[] Encode() => [Format, .. BigEndian.Of(PasswordSince), .. ToMessage().ToByteArray()];
 
     internal static AuthUser Decode(byte[] row)
     {

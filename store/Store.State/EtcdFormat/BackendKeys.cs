@@ -64,13 +64,7 @@ static class BackendKeys
             : null;
     }
 
-    public static byte[] Time(Revision revision)
-    {
-        var key = new byte[TimePrefix.Length + sizeof(long)];
-        TimePrefix.CopyTo(key);
-        BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(TimePrefix.Length), revision.Value);
-        return key;
-    }
+    public static byte[] Time(Revision revision) => [.. TimePrefix, .. BigEndian.Of(revision.Value)];
 
     /// <summary>Null for another key.</summary>
     public static Revision? ReadTime(ReadOnlySpan<byte> key) =>

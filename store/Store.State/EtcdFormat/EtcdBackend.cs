@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -39,7 +38,7 @@ public static class EtcdBackend
                 BackendKeys.Auth,
                 [
                     new(BackendKeys.AuthEnabled.ToArray(), new byte[] { view.View.Auth.Enabled ? (byte)1 : (byte)0 }),
-                    new(BackendKeys.AuthRevision.ToArray(), Number((long)view.View.Auth.Revision)),
+                    new(BackendKeys.AuthRevision.ToArray(), BigEndian.Of(view.View.Auth.Revision)),
                 ]
             ),
             new(
@@ -119,19 +118,11 @@ public static class EtcdBackend
     static BackendPair Lease(LeaseInfo lease)
     {
         var value = new byte[3 * NumberFieldBytesMax];
-        using var output = new CodedOutputStream(value);
-        WriteNumber(output, 1, lease.Id.Value);
-        WriteNumber(output, 2, lease.GrantedSeconds);
-        WriteNumber(output, 3, lease.RemainingSeconds);
-        return new(Number(lease.Id.Value), value.AsMemory(0, value.Length - output.SpaceLeft));
-    }
-
-    static void WriteNumber(CodedOutputStream output, int field, long number)
-    {
-        if (number == 0)
-            return;
-        output.WriteTag(field, WireFormat.WireType.Varint);
-        output.WriteInt64(number);
+        var left = value.AsSpan();
+        KeyValueCodec.WriteNumber(ref left, 1 << 3, lease.Id.Value);
+        KeyValueCodec.WriteNumber(ref left, 2 << 3, lease.GrantedSeconds);
+        KeyValueCodec.WriteNumber(ref left, 3 << 3, lease.RemainingSeconds);
+        return new(BigEndian.Of(lease.Id.Value), value.AsMemory(0, value.Length - left.Length));
     }
 
     static IEnumerable<BackendPair> Meta(PinnedView view, Revision after)
@@ -139,7 +130,7 @@ public static class EtcdBackend
         var compacted = BackendKeys.Revision(new(view.View.Compacted, 0));
         var wasCompacted = view.View.Compacted > Revision.None;
         yield return new(BackendKeys.ConfState.ToArray(), ConfState(view.View.Cluster));
-        yield return new(BackendKeys.ConsistentIndex.ToArray(), Number((long)view.View.Applied.Value));
+        yield return new(BackendKeys.ConsistentIndex.ToArray(), BigEndian.Of(view.View.Applied.Value));
         if (wasCompacted)
             yield return new(BackendKeys.FinishedCompact.ToArray(), compacted);
         if (Incarnations.Of(view.View.Cluster) is { Length: > 0 } incarnations)
@@ -149,7 +140,7 @@ public static class EtcdBackend
         if (wasCompacted)
             yield return new(BackendKeys.ScheduledCompact.ToArray(), compacted);
         yield return new(BackendKeys.StorageVersion.ToArray(), Encoding.ASCII.GetBytes(StorageVersion));
-        yield return new(BackendKeys.Term.ToArray(), Number((long)view.AppliedTerm.Value));
+        yield return new(BackendKeys.Term.ToArray(), BigEndian.Of(view.AppliedTerm.Value));
     }
 
     /// <summary>raftpb.ConfState in Go's JSON.</summary>
@@ -202,13 +193,6 @@ public static class EtcdBackend
         json.WriteEndObject();
         json.Flush();
         return buffer.WrittenSpan.ToArray();
-    }
-
-    static byte[] Number(long value)
-    {
-        var bytes = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(bytes, value);
-        return bytes;
     }
 
     static byte[] Hexadecimal(NodeId id) =>

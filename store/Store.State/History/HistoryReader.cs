@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
-using Store.Raft;
 
 namespace Store.State;
 
@@ -99,13 +98,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         return (int)Math.Clamp(fitting, PageKeys, Math.Min(4 * size, PageKeysMax));
     }
 
-    static long BytesOf(ReadOnlyMemory<byte>?[] rows)
-    {
-        var bytes = 0L;
-        foreach (var row in rows)
-            bytes += row?.Length ?? 0;
-        return bytes;
-    }
+    static long BytesOf(ReadOnlyMemory<byte>?[] rows) => rows.Sum(row => row?.Length ?? 0L);
 
     ReadOnlyMemory<byte>?[] Rows(List<ChangedKey> keys, Func<ChangedKey, RowId> idOf) =>
         view.RowsOf([.. keys.Select(idOf)], pageBytes / 2);
@@ -138,7 +131,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
             var bytes = BytesOf(rows);
             for (var i = 0; i < page.Count; i++)
             {
-                yield return Responses.KeyValueOf(rows[i] ?? Load(page[i]));
+                yield return Responses.KeyValueOf(rows[i] ?? Reader.LoadPinned(page[i]));
                 rows[i] = null;
             }
             if (page.Count < size || rangeEnd.IsEmpty)
@@ -191,8 +184,11 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
                     Key = UnsafeByteOperations.UnsafeWrap(key.Entry.Key),
                     Position = PositionOf(key.After),
                     TimeMs = times.Of(key.After.Main),
-                    Before = key.Exists ? Responses.KeyValueOf(Load(key.Entry.Found(key.After))) : null,
-                    After = kind != ChangeKind.Deleted ? Responses.KeyValueOf(Load(key.Entry.Found(key.Before))) : null,
+                    Before = key.Exists ? Responses.KeyValueOf(Reader.LoadPinned(key.Entry.Found(key.After))) : null,
+                    After =
+                        kind != ChangeKind.Deleted
+                            ? Responses.KeyValueOf(Reader.LoadPinned(key.Entry.Found(key.Before)))
+                            : null,
                 };
     }
 
@@ -279,29 +275,22 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     /// <param name="rowBefore">If it was read already, like <paramref name="rowAfter"/>.</param>
     EncodedChange? Of(ChangedKey key, ReadOnlyMemory<byte>? rowBefore, ReadOnlyMemory<byte>? rowAfter, bool keysOnly)
     {
-        var before = key.Existed ? Row.KeyValue(rowBefore ?? Load(key.Entry.Found(key.Before))) : default;
-        var after = key.Exists ? Row.KeyValue(rowAfter ?? Load(key.Entry.Found(key.After))) : default;
+        var before = key.Existed ? Row.KeyValue(rowBefore ?? Reader.LoadPinned(key.Entry.Found(key.Before))) : default;
+        var after = key.Exists ? Row.KeyValue(rowAfter ?? Reader.LoadPinned(key.Entry.Found(key.After))) : default;
         if (
             key is { Existed: true, Exists: true }
             && KeyValueCodec.Read(before.Span).Value.SequenceEqual(KeyValueCodec.Read(after.Span).Value)
         )
             return null;
         if (keysOnly)
-            (before, after) = (WithoutValue(before), WithoutValue(after));
+            (before, after) = (KeyValueCodec.WithoutValue(before.Span), KeyValueCodec.WithoutValue(after.Span));
         return new(key.After, times.Of(key.After.Main), before, after);
-    }
-
-    static ReadOnlyMemory<byte> WithoutValue(ReadOnlyMemory<byte> keyValue)
-    {
-        var fields = KeyValueCodec.Read(keyValue.Span);
-        fields.Value = default;
-        return KeyValueCodec.Encode(fields);
     }
 
     /// <param name="knownRow">If it was read already, like <paramref name="knownBefore"/>.</param>
     Change Of(FoundRow found, ReadOnlyMemory<byte>? knownRow, ReadOnlyMemory<byte>? knownBefore, bool keysOnly)
     {
-        var row = knownRow ?? Load(found);
+        var row = knownRow ?? Reader.LoadPinned(found);
         var isDeleted = Row.IsTombstone(row.Span);
         var fields = Row.Fields(row.Span);
         var superseded = Row.Superseded(row.Span);
@@ -332,12 +321,5 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         if (keysOnly)
             keyValue.Value = ByteString.Empty;
         return keyValue;
-    }
-
-    ReadOnlyMemory<byte> Load(FoundRow found)
-    {
-        var row = Reader.Load(found);
-        Invariant.Require(row is not null);
-        return row.Value;
     }
 }

@@ -17,14 +17,10 @@ public sealed record ChangeQuery(
 /// Finds the newest changes of a range in the index, without reading rows. Its memory is bounded by the limit of the
 /// query.
 /// </summary>
-struct RecentChangeFinder : IEntryVisitor
+struct RecentChangeFinder(ChangeQuery query, long compacted) : IEntryVisitor
 {
-    readonly ChangeQuery query;
-    readonly long compacted;
     readonly PriorityQueue<FoundRow, RowId> newest = new();
     bool more;
-
-    RecentChangeFinder(ChangeQuery query, long compacted) => (this.query, this.compacted) = (query, compacted);
 
     public static (IReadOnlyList<FoundRow> Changes, bool More) Find(RangeReader reader, ChangeQuery query)
     {

@@ -1,6 +1,5 @@
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
-using Store.Raft;
 
 namespace Store.State;
 
@@ -65,7 +64,7 @@ public sealed class RestorePlan
         var restored = new List<RestoredKey>(page.Count);
         foreach (var key in page)
         {
-            var then = key.Existed ? Load(key.Entry.Found(key.Before)) : default;
+            var then = key.Existed ? reader.LoadPinned(key.Entry.Found(key.Before)) : default;
             var keptBefore = Totals.Kept;
             if (Classify(key, then) is { } kind)
                 restored.Add(Take(key, then, kind));
@@ -89,7 +88,7 @@ public sealed class RestorePlan
         var kind = RestoreRules.Classify(restore, Totals, key.Entry.Key, key.Existed, key.Exists, isLeased);
         if (kind != ChangeKind.Changed)
             return kind;
-        var now = Load(key.Entry.Found(key.After));
+        var now = reader.LoadPinned(key.Entry.Found(key.After));
         return Row.Fields(now.Span).Value.SequenceEqual(Row.Fields(then.Span).Value) ? null : ChangeKind.Changed;
     }
 
@@ -110,12 +109,5 @@ public sealed class RestorePlan
         }
         RestoreRules.Count(Totals, kind);
         return new(key, kind);
-    }
-
-    ReadOnlyMemory<byte> Load(FoundRow found)
-    {
-        var row = reader.Load(found);
-        Invariant.Require(row is not null);
-        return row.Value;
     }
 }

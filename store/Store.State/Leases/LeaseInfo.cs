@@ -1,26 +1,19 @@
 namespace Store.State;
 
 /// <summary>A lease as the log tells of it; when it runs out is the leader's affair.</summary>
-public sealed class LeaseInfo
+public sealed class LeaseInfo(LeaseId id, long grantedSeconds, long remainingSeconds)
 {
     static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
 
     SortedSet<byte[]>? keys;
 
-    internal LeaseInfo(LeaseId id, long grantedSeconds, long remainingSeconds)
-    {
-        Id = id;
-        GrantedSeconds = grantedSeconds;
-        RemainingSeconds = remainingSeconds;
-    }
+    public LeaseId Id => id;
 
-    public LeaseId Id { get; }
-
-    public long GrantedSeconds { get; }
+    public long GrantedSeconds => grantedSeconds;
 
     /// <summary>What a leader has last checkpointed as left; zero when none has, or since the lease was renewed: count
     /// from the full time then.</summary>
-    public long RemainingSeconds { get; internal set; }
+    public long RemainingSeconds { get; internal set; } = remainingSeconds;
 
     public int KeyCount => keys?.Count ?? 0;
 

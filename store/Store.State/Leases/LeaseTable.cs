@@ -7,7 +7,7 @@ namespace Store.State;
 /// The replicated part of leases: which there are, with which time to live, and which keys hang on them.
 /// Attachments are not stored; they follow from the keys.
 /// </summary>
-sealed class LeaseTable
+sealed class LeaseTable(AppliedBatch batch)
 {
     /// <summary>Of quota, for each: as much as a key without a value.</summary>
     public static readonly int Cost = SpaceUsage.CostOf(0, 0);
@@ -17,12 +17,8 @@ sealed class LeaseTable
 
     static readonly Comparer<Slot> ById = Comparer<Slot>.Create(static (a, b) => a.Id.CompareTo(b.Id));
 
-    readonly AppliedBatch batch;
-
     /// <summary>A set, because a SortedDictionary cannot be walked from an id on.</summary>
     readonly SortedSet<Slot> leases = new(ById);
-
-    public LeaseTable(AppliedBatch batch) => this.batch = batch;
 
     public int Count => leases.Count;
 
@@ -71,7 +67,7 @@ sealed class LeaseTable
         var lease = new LeaseInfo(id, grantedSeconds, remainingSeconds: 0);
         if (!leases.Add(new(id, lease)))
             return StoreError.LeaseExists;
-        Save(lease);
+        Save(batch, lease);
         return StoreError.None;
     }
 
@@ -91,7 +87,7 @@ sealed class LeaseTable
         if (Find(id) is not { } lease || lease.RemainingSeconds == remainingSeconds)
             return;
         lease.RemainingSeconds = remainingSeconds;
-        Save(lease);
+        Save(batch, lease);
     }
 
     public void Attach(LeaseId id, byte[] key)
@@ -104,8 +100,6 @@ sealed class LeaseTable
     }
 
     public void Detach(LeaseId id, byte[] key) => Find(id)?.Detach(key);
-
-    void Save(LeaseInfo lease) => Save(batch, lease);
 
     public static void Save(AppliedBatch batch, LeaseInfo lease)
     {

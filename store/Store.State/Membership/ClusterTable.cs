@@ -153,7 +153,7 @@ sealed class ClusterTable(AppliedBatch batch)
     /// <summary>The last one counts: a copy of a cluster gets a new one (<see cref="CopiedClusters"/>).</summary>
     public void SetIncarnation(ulong incarnation)
     {
-        batch.Put(Table.Meta, MetaKeys.Incarnation, Incarnations.Encode(incarnation));
+        batch.Put(Table.Meta, MetaKeys.Incarnation, BigEndian.Of(incarnation));
         View = View with { Incarnation = incarnation };
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 
@@ -24,7 +25,7 @@ public sealed record ClusterMember(
 public sealed record ClusterView(
     ImmutableSortedDictionary<NodeId, ClusterMember> Members,
     ImmutableSortedSet<NodeId> Removed,
-    ImmutableArray<Protocol.Etcdserverpb.AlarmMember> Alarms,
+    ImmutableArray<AlarmMember> Alarms,
     string Version
 )
 {
@@ -57,35 +58,18 @@ public sealed record ClusterView(
     public ImmutableArray<ulong> FormerIncarnations { get; init; } = [];
 
     /// <summary>NOSPACE stands.</summary>
-    public bool IsFull
-    {
-        get
-        {
-            foreach (var alarm in Alarms)
-                if (alarm.Alarm == Protocol.Etcdserverpb.AlarmType.Nospace)
-                    return true;
-            return false;
-        }
-    }
+    public bool IsFull => Alarms.Any(static alarm => alarm.Alarm == AlarmType.Nospace);
 
     /// <summary>A CORRUPT alarm that stops everybody, as etcd's do: raised by hand, or because nobody can tell who is
     /// right.</summary>
-    public bool IsCorrupt
-    {
-        get
-        {
-            foreach (var alarm in Alarms)
-                if (alarm.Alarm == Protocol.Etcdserverpb.AlarmType.Corrupt && !NeedsRebuild(new(alarm.MemberID)))
-                    return true;
-            return false;
-        }
-    }
+    public bool IsCorrupt =>
+        !Alarms.IsEmpty && Alarms.Any(alarm => alarm.Alarm == AlarmType.Corrupt && !NeedsRebuild(new(alarm.MemberID)));
 
     /// <summary>The member has a CORRUPT alarm that concerns only its own state.</summary>
     public bool NeedsRebuild(NodeId member) => Diverged.Contains(member) || Corrupted.Contains(member);
 
     public bool HasCorruptAlarm(NodeId member) =>
-        Alarms.Any(alarm => alarm.Alarm == Protocol.Etcdserverpb.AlarmType.Corrupt && alarm.MemberID == member.Value);
+        Alarms.Any(alarm => alarm.Alarm == AlarmType.Corrupt && alarm.MemberID == member.Value);
 
     public static readonly ClusterView Empty = new(ImmutableSortedDictionary<NodeId, ClusterMember>.Empty, [], [], "");
 }

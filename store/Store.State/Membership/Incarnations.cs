@@ -12,16 +12,9 @@ static class Incarnations
         IEnumerable<ulong> all = cluster.FormerIncarnations;
         if (cluster.Incarnation != 0)
             all = all.Prepend(cluster.Incarnation);
-        return [.. all.SelectMany(Encode)];
+        return [.. all.SelectMany(BigEndian.Of)];
     }
 
     public static ImmutableArray<ulong> Decode(byte[]? row) =>
         [.. (row ?? []).Chunk(sizeof(ulong)).Select(one => BinaryPrimitives.ReadUInt64BigEndian(one))];
-
-    public static byte[] Encode(ulong incarnation)
-    {
-        var bytes = new byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64BigEndian(bytes, incarnation);
-        return bytes;
-    }
 }

@@ -107,15 +107,8 @@ sealed class Compactor(ViewSources published, MvccStore store)
 
         public long Reached => Math.Max(Finished, Position.Main.Value - (Position.Sub == 0 ? 1 : 0));
 
-        public byte[] Encode()
-        {
-            var bytes = new byte[17 + Row.KeyBytes];
-            bytes[0] = Format;
-            BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(1), Finished);
-            BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(9), Target);
-            Row.WriteKey(bytes.AsSpan(17), Position);
-            return bytes;
-        }
+        public byte[] Encode() =>
+            [Format, .. BigEndian.Of(Finished), .. BigEndian.Of(Target), .. Row.EngineKey(Position)];
 
         public static Progress Decode(byte[] bytes)
         {

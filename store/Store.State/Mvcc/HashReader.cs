@@ -7,23 +7,8 @@ namespace Store.State;
 /// the revision. Of the rows that compaction may touch only those count that are still visible at the revision, so the
 /// hash is the same however far members have physically compacted.
 /// </summary>
-struct HashReader
+static class HashReader
 {
-    /// <summary>(main, sub) of the rows at or below the compacted revision that count, ascending.</summary>
-    readonly List<RowId> kept;
-    readonly long revision;
-    readonly long compacted;
-    uint crc;
-    int nextKept;
-
-    HashReader(List<RowId> kept, long revision, long compacted)
-    {
-        this.kept = kept;
-        this.revision = revision;
-        this.compacted = compacted;
-        crc = Crc32C.Start;
-    }
-
     /// <summary>Null when compaction deleted a row that this view wanted.</summary>
     /// <param name="rowsBefore">The rows of <see cref="Table.Revisions"/> up to a key that is not among them.</param>
     /// <param name="compacting">Whether this is what etcd sums up while it compacts at the revision.</param>
@@ -40,18 +25,26 @@ struct HashReader
             return new(error, 0, new(reader.Compacted), new(revision), new(reader.Current));
         if (revision <= 0)
             revision = reader.Current;
-        var hash = new HashReader(Kept(reader, revision, compacting), revision, reader.Compacted);
-        hash.Add("key"u8);
+        // The rows at or below the compacted revision that count, ascending.
+        var (kept, nextKept) = (Kept(reader, revision, compacting), 0);
+        var crc = Crc32C.Add(Crc32C.Start, "key"u8);
         var end = Row.EngineKey(new(new(revision + 1), 0));
         foreach (var (key, row) in rowsBefore(end))
         {
             if (isGone?.Invoke() == true)
                 throw new OperationCanceledException();
-            hash.AddRow(Row.ReadKey(key), Row.Checked(row));
+            var (id, value) = (Row.ReadKey(key), Row.Checked(row));
+            if (id.Main.Value <= reader.Compacted)
+            {
+                if (nextKept == kept.Count || kept[nextKept] != id)
+                    continue;
+                nextKept++;
+            }
+            crc = AddRow(crc, id, value);
         }
-        if (hash.nextKept < hash.kept.Count)
+        if (nextKept < kept.Count)
             return null;
-        return new(StoreError.None, ~hash.crc, new(reader.Compacted), new(revision), new(reader.Current));
+        return new(StoreError.None, Crc32C.Finish(crc), new(reader.Compacted), new(revision), new(reader.Current));
     }
 
     /// <summary>
@@ -74,32 +67,20 @@ struct HashReader
         return visitor.Found;
     }
 
-    void AddRow(RowId id, byte[] row)
+    static uint AddRow(uint crc, RowId id, byte[] row)
     {
-        if (id.Main.Value <= compacted)
-        {
-            if (nextKept == kept.Count || kept[nextKept] != id)
-                return;
-            nextKept++;
-        }
-        AddKey(id, Row.IsTombstone(row));
-        var encoded = Row.KeyValue(row).Span;
-        // etcd's tombstones hold nothing but the key.
-        Add(Row.IsTombstone(row) ? encoded[..KeyValueCodec.KeyFieldSize(Row.Fields(row).Key)] : encoded);
-    }
-
-    /// <summary>etcd's row key: main, an underscore, sub, and a 't' behind those of tombstones.</summary>
-    void AddKey(RowId id, bool tombstone)
-    {
+        // etcd's row key: main, an underscore, sub, and a 't' behind those of tombstones.
         Span<byte> key = stackalloc byte[18];
         BinaryPrimitives.WriteInt64BigEndian(key, id.Main.Value);
         key[8] = (byte)'_';
         BinaryPrimitives.WriteInt64BigEndian(key[9..], id.Sub);
         key[17] = (byte)'t';
-        Add(tombstone ? key : key[..17]);
+        var encoded = Row.KeyValue(row).Span;
+        // etcd's tombstones hold nothing but the key.
+        return Row.IsTombstone(row)
+            ? Crc32C.Add(Crc32C.Add(crc, key), encoded[..KeyValueCodec.KeyFieldSize(Row.Fields(row).Key)])
+            : Crc32C.Add(Crc32C.Add(crc, key[..17]), encoded);
     }
-
-    void Add(ReadOnlySpan<byte> bytes) => crc = Crc32C.Add(crc, bytes);
 
     struct VisibleRows(long revision, List<RowId> found) : IEntryVisitor
     {

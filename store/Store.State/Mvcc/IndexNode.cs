@@ -40,11 +40,6 @@ abstract class IndexNode(long epoch)
 
     public abstract IndexNode Editable(long epoch);
 
-    protected abstract void Recount();
-
-    protected static void Summed(IndexNode left, IndexNode right)
-    {
-        left.Recount();
-        right.Recount();
-    }
+    /// <summary>Recomputes the counts from the slots.</summary>
+    public abstract void Recount();
 }

@@ -53,9 +53,16 @@ static class IndexReader
                 visitor.Visit(entry);
             return;
         }
-        _ = descending
-            ? Descend(root, range, revision, isFirst: true, isLast: !range.IsUnbounded, ref visitor)
-            : Ascend(root, range, revision, unchangedMax: -1, isFirst: true, isLast: !range.IsUnbounded, ref visitor);
+        Walk(
+            root,
+            range,
+            revision,
+            unchangedMax: -1,
+            descending,
+            isFirst: true,
+            isLast: !range.IsUnbounded,
+            ref visitor
+        );
     }
 
     /// <summary>Shows the visitor every key of the range that was changed after the revision, in order, deleted ones
@@ -66,7 +73,16 @@ static class IndexReader
         if (range.IsSingle)
             Walk(root, range, revision: -1, descending: false, ref visitor);
         else if (!range.IsEmpty)
-            Ascend(root, range, revision: -1, after, isFirst: true, isLast: !range.IsUnbounded, ref visitor);
+            Walk(
+                root,
+                range,
+                revision: -1,
+                after,
+                descending: false,
+                isFirst: true,
+                isLast: !range.IsUnbounded,
+                ref visitor
+            );
     }
 
     /// <param name="isFirst">The range's lower end lies in or below this node.</param>
@@ -104,11 +120,12 @@ static class IndexReader
     }
 
     /// <param name="unchangedMax">Nodes without a later change are passed over.</param>
-    static bool Ascend<TVisitor>(
+    static bool Walk<TVisitor>(
         IndexNode node,
         KeyRange range,
         long revision,
         long unchangedMax,
+        bool descending,
         bool isFirst,
         bool isLast,
         ref TVisitor visitor
@@ -118,61 +135,19 @@ static class IndexReader
         if (node.IsVoidAt(revision) || node.MaxMod <= unchangedMax)
             return true;
         var (from, to) = Slots(node, range, isFirst, isLast);
+        var (start, step) = descending ? (to, -1) : (from, 1);
         if (node is InnerNode inner)
         {
-            for (var slot = from; slot <= to; slot++)
-                if (
-                    !Ascend(
-                        inner.Children[slot],
-                        range,
-                        revision,
-                        unchangedMax,
-                        isFirst && slot == from,
-                        isLast && slot == to,
-                        ref visitor
-                    )
-                )
+            for (var slot = start; slot >= from && slot <= to; slot += step)
+            {
+                var (first, last) = (isFirst && slot == from, isLast && slot == to);
+                if (!Walk(inner.Children[slot], range, revision, unchangedMax, descending, first, last, ref visitor))
                     return false;
+            }
             return true;
         }
         var leaf = (LeafNode)node;
-        for (var slot = from; slot <= to; slot++)
-            if (!visitor.Visit(leaf.At(slot)))
-                return false;
-        return true;
-    }
-
-    static bool Descend<TVisitor>(
-        IndexNode node,
-        KeyRange range,
-        long revision,
-        bool isFirst,
-        bool isLast,
-        ref TVisitor visitor
-    )
-        where TVisitor : struct, IEntryVisitor, allows ref struct
-    {
-        if (node.IsVoidAt(revision))
-            return true;
-        var (from, to) = Slots(node, range, isFirst, isLast);
-        if (node is InnerNode inner)
-        {
-            for (var slot = to; slot >= from; slot--)
-                if (
-                    !Descend(
-                        inner.Children[slot],
-                        range,
-                        revision,
-                        isFirst && slot == from,
-                        isLast && slot == to,
-                        ref visitor
-                    )
-                )
-                    return false;
-            return true;
-        }
-        var leaf = (LeafNode)node;
-        for (var slot = to; slot >= from; slot--)
+        for (var slot = start; slot >= from && slot <= to; slot += step)
             if (!visitor.Visit(leaf.At(slot)))
                 return false;
         return true;

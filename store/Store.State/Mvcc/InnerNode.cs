@@ -94,7 +94,8 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
         Children[slot..Count].CopyTo(right.Children);
         Children[slot..Count].Clear();
         Count = slot;
-        Summed(this, right);
+        Recount();
+        right.Recount();
         return right;
     }
 
@@ -108,7 +109,7 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
         Recount();
     }
 
-    protected override void Recount()
+    public override void Recount()
     {
         Live = 0;
         Entries = 0;
@@ -120,9 +121,6 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
             MaxMod = Math.Max(MaxMod, child.MaxMod);
         }
     }
-
-    /// <summary>After a change below: what the children say now.</summary>
-    public void Refresh() => Recount();
 
     [InlineArray(Capacity)]
     struct Slots

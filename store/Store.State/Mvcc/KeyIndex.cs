@@ -182,7 +182,7 @@ sealed class KeyIndex
             right = inner.SplitAt(at);
             var target = slot + 1 <= at ? inner : (InnerNode)right;
             target.Insert(slot + 1 <= at ? slot + 1 : slot + 1 - at, split.FirstKey, split);
-            target.Refresh();
+            target.Recount();
         }
         return inner;
     }
@@ -205,7 +205,7 @@ sealed class KeyIndex
             inner.RemoveAt(slot);
         else if (inner.Children[slot].Count < inner.Children[slot].Room / 4)
             MergeWithNeighbour(inner, slot);
-        inner.Refresh();
+        inner.Recount();
         return inner;
     }
 

@@ -42,6 +42,8 @@ static class KeyValueCodec
         return bytes;
     }
 
+    public static byte[] WithoutValue(ReadOnlySpan<byte> encoded) => Encode(Read(encoded) with { Value = default });
+
     /// <summary>Reads what <see cref="Write"/> wrote. Rows come from the engine, whose blocks carry checksums: anything
     /// else is a broken invariant.</summary>
     public static KeyValueFields Read(ReadOnlySpan<byte> encoded)

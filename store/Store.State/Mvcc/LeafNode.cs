@@ -148,7 +148,8 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
         };
         Become(keys.Slice(0, slot, slabs));
         (older, olderSlots, Count) = (older[..olderLeft], olderSlots.Below(slot), slot);
-        Summed(this, right);
+        Recount();
+        right.Recount();
         return right;
     }
 
@@ -161,7 +162,7 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
         Recount();
     }
 
-    protected override void Recount()
+    public override void Recount()
     {
         (Live, Entries, MaxMod) = (0, Count, 0);
         for (var slot = 0; slot < Count; slot++)

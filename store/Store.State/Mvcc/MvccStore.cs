@@ -7,7 +7,8 @@ namespace Store.State;
 /// which is taken by the first of them; <see cref="End"/> closes the command. Rows go to the batch of the running
 /// apply.
 /// </summary>
-sealed class MvccStore
+/// <param name="batchBytesMax">See <see cref="StateOptions.BatchBytesMax"/>.</param>
+sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchBytesMax)
 {
     /// <summary>A list that has held more changes is not kept for the next apply.</summary>
     const int ChangesKeptMax = 4_096;
@@ -15,21 +16,11 @@ sealed class MvccStore
     /// <summary>Clients can compact faster than rows are deleted. Only the latest are remembered for hashing.</summary>
     const int CompactionsKeptMax = 16;
 
-    readonly ViewSources published;
-    readonly AppliedBatch batch;
-    readonly long batchBytesMax;
     readonly KeyIndex index = new();
-    readonly PendingRows rows;
+    readonly PendingRows rows = new(published.Rows, published.Cache);
 
     /// <summary>Of the running apply.</summary>
     List<TailChange> changes = [];
-
-    /// <param name="batchBytesMax">See <see cref="StateOptions.BatchBytesMax"/>.</param>
-    public MvccStore(ViewSources published, AppliedBatch batch, long batchBytesMax)
-    {
-        (this.published, this.batch, this.batchBytesMax) = (published, batch, batchBytesMax);
-        rows = new(published.Rows, published.Cache);
-    }
 
     /// <summary>The newest revision, without the changes of the open command.</summary>
     public long Revision { get; private set; } = StateMetadata.New.Revision;

@@ -1,4 +1,5 @@
 using Store.Protocol.Etcdserverpb;
+using Store.Raft;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
@@ -130,11 +131,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
         }
         if (Load(found) is not { } row)
             return null;
-        if (!keysOnly)
-            return Row.KeyValue(row);
-        var fields = Row.Fields(row.Span);
-        fields.Value = default;
-        return KeyValueCodec.Encode(fields);
+        return keysOnly ? KeyValueCodec.WithoutValue(Row.KeyValue(row).Span) : Row.KeyValue(row);
     }
 
     /// <summary>The length of what <see cref="Encoded"/> returns of the key's newest change.</summary>
@@ -154,8 +151,20 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
 
     internal ReadOnlyMemory<byte>? Load(FoundRow found) => Rows.Load(found.Id, found.IsNewest);
 
+    /// <summary>For a pinned view and for the writer, whose rows compaction cannot delete.</summary>
+    internal ReadOnlyMemory<byte> LoadPinned(FoundRow found)
+    {
+        var row = Load(found);
+        Invariant.Require(row is not null);
+        return row.Value;
+    }
+
     public static bool HasFilters(RangeRequest request) =>
         (request.MinModRevision | request.MaxModRevision | request.MinCreateRevision | request.MaxCreateRevision) != 0;
+
+    /// <summary>Neither sorted nor filtered, and with rows in the response.</summary>
+    public static bool IsPlain(RangeRequest request) =>
+        !request.CountOnly && !HasFilters(request) && !IsSorted(request) && !IsKeyDescending(request);
 
     /// <summary>Order by key needs no sorting: the index has it.</summary>
     static bool IsSorted(RangeRequest request) => request.SortTarget != SortTarget.Key;

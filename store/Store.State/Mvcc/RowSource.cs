@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Store.Raft;
 
 namespace Store.State;
@@ -43,27 +44,15 @@ sealed class PendingRows(RowSource engine, ValueCache cache) : RowSource(cache)
 
     protected override ReadOnlyMemory<byte>? Fetch(RowId id, bool isNewest)
     {
-        var row = Find(id) ?? engine.Load(id, isNewest);
+        var at = CollectionsMarshal.AsSpan(rows).BinarySearch(new Sought(id));
+        var row = at >= 0 ? rows[at].Row : engine.Load(id, isNewest);
         Invariant.Require(row is not null);
         return row;
     }
 
-    ReadOnlyMemory<byte>? Find(RowId id)
+    readonly struct Sought(RowId id) : IComparable<(RowId Id, ReadOnlyMemory<byte> Row)>
     {
-        int low = 0,
-            high = rows.Count - 1;
-        while (low <= high)
-        {
-            var middle = (low + high) >>> 1;
-            var order = rows[middle].Id.CompareTo(id);
-            if (order == 0)
-                return rows[middle].Row;
-            if (order < 0)
-                low = middle + 1;
-            else
-                high = middle - 1;
-        }
-        return null;
+        public int CompareTo((RowId Id, ReadOnlyMemory<byte> Row) other) => id.CompareTo(other.Id);
     }
 }
 

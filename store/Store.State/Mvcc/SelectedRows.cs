@@ -9,30 +9,12 @@ namespace Store.State;
 /// worst of them, so that a sorted page of a large range costs the memory of the page (etcd fetches the whole range).
 /// Equal rows come in order of their keys.
 /// </summary>
-struct SelectedRows : IEntryVisitor
+/// <param name="costMax">Of the rows that are held while they are compared.</param>
+struct SelectedRows(RangeRequest request, RangeReader reader, long revision, long limit, long costMax) : IEntryVisitor
 {
-    readonly RangeRequest request;
-    readonly RangeReader reader;
-    readonly long revision;
-    readonly long limit;
-    readonly long costMax;
-    readonly RowOrder order;
-    readonly PriorityQueue<Candidate, Candidate>? best;
-    readonly List<Candidate> all;
+    readonly PriorityQueue<Candidate, Candidate>? best = limit < long.MaxValue ? new(OrderOf(request).Reversed) : null;
+    readonly List<Candidate> all = [];
     long cost;
-
-    /// <param name="costMax">Of the rows that are held while they are compared.</param>
-    public SelectedRows(RangeRequest request, RangeReader reader, long revision, long limit, long costMax)
-    {
-        this.costMax = costMax;
-        this.request = request;
-        this.reader = reader;
-        this.revision = revision;
-        this.limit = limit;
-        order = new(request.SortTarget, request.SortOrder == SortOrder.Descend);
-        best = limit < long.MaxValue ? new(order.Reversed) : null;
-        all = [];
-    }
 
     /// <summary>Rows that passed the filters, with those beyond the limit.</summary>
     public long Matched { get; private set; }
@@ -71,9 +53,11 @@ struct SelectedRows : IEntryVisitor
         if (best is not null)
             foreach (var (candidate, _) in best.UnorderedItems)
                 all.Add(candidate);
-        all.Sort(order);
+        all.Sort(OrderOf(request));
         return all.ConvertAll(candidate => candidate.Found);
     }
+
+    static RowOrder OrderOf(RangeRequest request) => new(request.SortTarget, request.SortOrder == SortOrder.Descend);
 
     readonly Candidate? Describe(in KeyEntry entry, RowId id)
     {
@@ -125,19 +109,16 @@ struct SelectedRows : IEntryVisitor
         {
             var result = target switch
             {
+                SortTarget.Key => x.Place.CompareTo(y.Place),
                 SortTarget.Version => x.Version.CompareTo(y.Version),
                 SortTarget.Create => x.Create.CompareTo(y.Create),
                 SortTarget.Mod => x.Found.Id.Main.CompareTo(y.Found.Id.Main),
                 SortTarget.Value => x.Value.Span.SequenceCompareTo(y.Value.Span),
                 _ => 0,
             };
-            if (result == 0 && target != SortTarget.Key)
-                return ByKey(x, y);
-            if (target == SortTarget.Key)
-                result = ByKey(x, y);
+            if (result == 0)
+                return x.Place.CompareTo(y.Place);
             return descending ? -result : result;
         }
-
-        static int ByKey(in Candidate x, in Candidate y) => x.Place.CompareTo(y.Place);
     }
 }

@@ -9,16 +9,8 @@ public static class ClusterVersions
     {
         if (cluster.DowngradeTarget.Length > 0)
             return cluster.DowngradeTarget == cluster.Version ? null : cluster.DowngradeTarget;
-        (int Major, int Minor)? lowest = null;
-        foreach (var member in cluster.Members.Values)
-        {
-            if (Parse(member.Version) is not { } version)
-                return null;
-            if (lowest is not { } known || version.CompareTo(known) < 0)
-                lowest = version;
-        }
-
-        if (lowest is not { } next)
+        var versions = cluster.Members.Values.Select(member => Parse(member.Version)).ToList();
+        if (versions.Contains(null) || versions.Min() is not { } next)
             return null;
         if (Parse(cluster.Version) is { } current && next.CompareTo(current) <= 0)
             return null;

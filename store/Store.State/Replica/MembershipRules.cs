@@ -7,48 +7,34 @@ namespace Store.State;
 /// The checks on a change of membership before the leader proposes it. What depends on the log alone is
 /// checked again when the change is applied; what depends on who is alive just now can only be checked here.
 /// </summary>
-static class MembershipRules
+/// <param name="contactWith">Steady for this member itself.</param>
+sealed class MembershipRules(
+    ClusterView cluster,
+    RaftStatus raft,
+    Func<NodeId, Contact> contactWith,
+    ReplicaOptions options
+)
 {
     /// <summary>A learner may vote once it holds this share of the leader's log.</summary>
     const double ReadyShare = 0.9;
 
-    /// <param name="contactWith">Steady for this member itself.</param>
-    public static StoreError Check(
-        ConfigChangeKind kind,
-        MemberChange change,
-        ClusterView cluster,
-        RaftStatus raft,
-        Func<NodeId, Contact> contactWith,
-        ReplicaOptions options
-    )
+    readonly List<ClusterMember> voters = [.. cluster.Members.Values.Where(member => !member.IsLearner)];
+
+    public StoreError Check(ConfigChangeKind kind, MemberChange change)
     {
         var id = new NodeId(change.Member.ID);
         return kind switch
         {
-            ConfigChangeKind.AddVoter or ConfigChangeKind.AddLearner => CheckAdd(
-                kind,
-                id,
-                change,
-                cluster,
-                contactWith,
-                options
-            ),
-            ConfigChangeKind.Remove => CheckRemove(id, cluster, contactWith, options),
-            ConfigChangeKind.Promote => CheckPromote(id, cluster, raft, options),
-            _ => CheckUpdate(id, change, cluster),
+            ConfigChangeKind.AddVoter or ConfigChangeKind.AddLearner => CheckAdd(kind, id, change),
+            ConfigChangeKind.Remove => CheckRemove(id),
+            ConfigChangeKind.Promote => CheckPromote(id),
+            _ => CheckUpdate(id, change),
         };
     }
 
-    static StoreError CheckAdd(
-        ConfigChangeKind kind,
-        NodeId id,
-        MemberChange change,
-        ClusterView cluster,
-        Func<NodeId, Contact> contactWith,
-        ReplicaOptions options
-    )
+    StoreError CheckAdd(ConfigChangeKind kind, NodeId id, MemberChange change)
     {
-        if (options.StrictReconfigCheck && CheckQuorum(kind, cluster, contactWith) is not StoreError.None and var error)
+        if (options.StrictReconfigCheck && CheckQuorum(kind) is not StoreError.None and var error)
             return error;
         if (cluster.Removed.Contains(id))
             return StoreError.MemberNotFound;
@@ -56,7 +42,7 @@ static class MembershipRules
             return StoreError.MemberExists;
         if (change.Member.PeerURLs.Count == 0)
             return StoreError.MemberBadUrls;
-        if (PeerUrlTaken(change, cluster, except: NodeId.None))
+        if (PeerUrlTaken(change, except: NodeId.None))
             return StoreError.PeerUrlExists;
         return
             kind == ConfigChangeKind.AddLearner
@@ -69,9 +55,8 @@ static class MembershipRules
     /// Whether the cluster would still work with a newcomer that never starts: a voter now, or a learner that somebody
     /// promotes.
     /// </summary>
-    static StoreError CheckQuorum(ConfigChangeKind kind, ClusterView cluster, Func<NodeId, Contact> contactWith)
+    StoreError CheckQuorum(ConfigChangeKind kind)
     {
-        var voters = Voters(cluster);
         var started = voters.Count(IsStarted);
         // A lone started member may always grow to two: there is no other way out of one.
         if (
@@ -87,18 +72,13 @@ static class MembershipRules
             : StoreError.None;
     }
 
-    static StoreError CheckRemove(
-        NodeId id,
-        ClusterView cluster,
-        Func<NodeId, Contact> contactWith,
-        ReplicaOptions options
-    )
+    StoreError CheckRemove(NodeId id)
     {
         if (!cluster.Members.TryGetValue(id, out var member))
             return StoreError.MemberNotFound;
         if (member.IsLearner)
             return StoreError.None;
-        var others = Voters(cluster).Where(voter => voter.Id != id).ToList();
+        var others = voters.Where(voter => voter.Id != id).ToList();
         // Nobody would be left to decide anything, whatever the flag says.
         if (others.Count == 0)
             return StoreError.MemberNotEnoughStarted;
@@ -111,11 +91,11 @@ static class MembershipRules
             return StoreError.None;
         // etcd takes one off for the member that goes, whether it has counted it or not: right after a start nobody
         // goes.
-        var steady = Voters(cluster).Count(voter => contactWith(voter.Id) == Contact.Steady);
+        var steady = voters.Count(voter => contactWith(voter.Id) == Contact.Steady);
         return steady - 1 < Quorum.Size(others.Count) ? StoreError.UnhealthyCluster : StoreError.None;
     }
 
-    static StoreError CheckPromote(NodeId id, ClusterView cluster, RaftStatus raft, ReplicaOptions options)
+    StoreError CheckPromote(NodeId id)
     {
         if (!cluster.Members.TryGetValue(id, out var member))
             return StoreError.MemberNotFound;
@@ -126,28 +106,24 @@ static class MembershipRules
             return StoreError.LearnerNotReady;
         if (!options.StrictReconfigCheck)
             return StoreError.None;
-        var voters = Voters(cluster);
         return voters.Count(IsStarted) + 1 < Quorum.Size(voters.Count + 1)
             ? StoreError.MemberNotEnoughStarted
             : StoreError.None;
     }
 
-    static StoreError CheckUpdate(NodeId id, MemberChange change, ClusterView cluster)
+    StoreError CheckUpdate(NodeId id, MemberChange change)
     {
         if (!cluster.Members.ContainsKey(id))
             return StoreError.MemberNotFound;
         if (change.Member.PeerURLs.Count == 0)
             return StoreError.MemberBadUrls;
-        return PeerUrlTaken(change, cluster, except: id) ? StoreError.PeerUrlExists : StoreError.None;
+        return PeerUrlTaken(change, except: id) ? StoreError.PeerUrlExists : StoreError.None;
     }
 
-    static bool PeerUrlTaken(MemberChange change, ClusterView cluster, NodeId except) =>
+    bool PeerUrlTaken(MemberChange change, NodeId except) =>
         cluster.Members.Values.Any(member =>
             member.Id != except && member.PeerUrls.Any(change.Member.PeerURLs.Contains)
         );
-
-    static List<ClusterMember> Voters(ClusterView cluster) =>
-        [.. cluster.Members.Values.Where(member => !member.IsLearner)];
 
     static bool IsStarted(ClusterMember member) => member.Name.Length > 0;
 }

@@ -60,11 +60,5 @@ public sealed partial class Replica
         proposalIds.InsertRange(0, again);
         proposals.InsertRange(0, again.Select(id => new ProposedEntry(EntryKind.Normal, pending.CommandOf(id))));
         proposalsArrived = true;
-
-        void Fail(ulong requestId, StoreError error)
-        {
-            pending.Remove(requestId);
-            replies.Add(new(requestId, error, null));
-        }
     }
 }

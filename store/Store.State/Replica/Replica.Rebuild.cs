@@ -179,8 +179,8 @@ public sealed partial class Replica
         reads.FailAll(CorruptionRefusal, readReplies);
         DropProposals(CorruptionRefusal);
         var unknown = IsUnrepairable ? StoreError.StateCorrupt : StoreError.Timeout;
-        foreach (var requestId in pending.Ids.Order().ToList().Where(pending.Remove))
-            replies.Add(new(requestId, unknown, null));
+        foreach (var requestId in pending.Ids.Order().ToList())
+            Fail(requestId, unknown);
         changes.Clear();
     }
 

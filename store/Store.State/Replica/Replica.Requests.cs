@@ -144,7 +144,7 @@ public sealed partial class Replica
             return;
         var (kind, change) = changes.Peek();
         var error = IsLeader
-            ? MembershipRules.Check(kind, change, state.View.Cluster, raft.Status, ContactWith, options)
+            ? new MembershipRules(state.View.Cluster, raft.Status, ContactWith, options).Check(kind, change)
             : StoreError.NotLeader;
         if (
             error == StoreError.None
@@ -171,8 +171,8 @@ public sealed partial class Replica
         }
 
         changes.Dequeue();
-        if (error != StoreError.None && pending.Remove(change.RequestId))
-            replies.Add(new(change.RequestId, error, null));
+        if (error != StoreError.None)
+            Fail(change.RequestId, error);
         if (changes.Count > 0)
             proposalsArrived = true;
     }
@@ -199,13 +199,16 @@ public sealed partial class Replica
         return true;
     }
 
+    void Fail(ulong requestId, StoreError error)
+    {
+        if (pending.Remove(requestId))
+            replies.Add(new(requestId, error, null));
+    }
+
     void DropProposals(StoreError error)
     {
         foreach (var id in proposalIds)
-        {
-            if (pending.Remove(id))
-                replies.Add(new(id, error, null));
-        }
+            Fail(id, error);
         proposals = [];
         proposalIds.Clear();
     }

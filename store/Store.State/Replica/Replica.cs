@@ -284,13 +284,13 @@ public sealed partial class Replica
         var effects = new Effects
         {
             Persist = ready.Persist,
-            Send = Send(ready.Messages),
-            Replies = replies.Count > 0 ? replies : [],
-            Reads = readReplies.Count > 0 ? readReplies : [],
+            Send = integrityMessages.Count > 0 ? [.. ready.Messages, .. integrityMessages] : ready.Messages,
+            Replies = Drain(ref replies),
+            Reads = Drain(ref readReplies),
             SnapshotsNeeded =
                 statesWanted.Count > 0 ? [.. ready.SnapshotsNeeded.Union(statesWanted)] : ready.SnapshotsNeeded,
-            Tokens = tokens.Count > 0 ? tokens : [],
-            Leases = leaseAnswers.Count > 0 ? leaseAnswers : [],
+            Tokens = Drain(ref tokens),
+            Leases = Drain(ref leaseAnswers),
             Restore = ready.Restore,
             Published = publish ? state.View : null,
             CutLog = cut,
@@ -300,20 +300,17 @@ public sealed partial class Replica
         leaving = false;
         integrityMessages.Clear();
         statesWanted.Clear();
-        if (replies.Count > 0)
-            replies = [];
-        if (readReplies.Count > 0)
-            readReplies = [];
-        if (tokens.Count > 0)
-            tokens = [];
-        if (leaseAnswers.Count > 0)
-            leaseAnswers = [];
         publish = false;
         return effects;
     }
 
-    IReadOnlyList<Message> Send(IReadOnlyList<Message> messages) =>
-        integrityMessages.Count > 0 ? [.. messages, .. integrityMessages] : messages;
+    static IReadOnlyList<T> Drain<T>(ref List<T> list)
+    {
+        if (list.Count == 0)
+            return Array.Empty<T>();
+        (var drained, list) = (list, []);
+        return drained;
+    }
 
     void ApplyCommitted()
     {

@@ -71,41 +71,26 @@ sealed class WaitingReads(ulong firstContext, long timeoutTicks, long retryTicks
         confirmed.RemoveRange(kept, confirmed.Count - kept);
     }
 
-    public void FailAll(StoreError error, List<ReadReply> replies)
-    {
-        Fail(asked, error, replies);
-        Fail(waiting, error, replies);
-        Fail(confirmed, error, replies);
-    }
+    public void FailAll(StoreError error, List<ReadReply> replies) => Fail(long.MaxValue, _ => error, replies);
 
     /// <summary>A read whose time is up hears that the leader changed under it, if that is so.</summary>
-    public void Expire(long now, long leaderSinceTick, List<ReadReply> replies)
-    {
-        Expire(asked, now, leaderSinceTick, replies);
-        Expire(waiting, now, leaderSinceTick, replies);
-        Expire(confirmed, now, leaderSinceTick, replies);
-    }
+    public void Expire(long now, long leaderSinceTick, List<ReadReply> replies) =>
+        Fail(
+            now - timeoutTicks,
+            start => start < leaderSinceTick ? StoreError.LeaderChanged : StoreError.Timeout,
+            replies
+        );
 
-    void Expire(List<Waiter> waiters, long now, long leaderSinceTick, List<ReadReply> replies)
+    /// <summary>Fails the reads that started by the tick. The error depends on their start.</summary>
+    void Fail(long lastStartTick, Func<long, StoreError> errorOf, List<ReadReply> replies)
     {
-        if (waiters.Count == 0)
-            return;
-        foreach (var waiter in waiters)
+        foreach (var waiters in (ReadOnlySpan<List<Waiter>>)[asked, waiting, confirmed])
         {
-            if (waiter.StartTick + timeoutTicks > now)
-                continue;
-            replies.Add(
-                new(waiter.ReadId, waiter.StartTick < leaderSinceTick ? StoreError.LeaderChanged : StoreError.Timeout)
-            );
+            foreach (var waiter in waiters)
+                if (waiter.StartTick <= lastStartTick)
+                    replies.Add(new(waiter.ReadId, errorOf(waiter.StartTick)));
+            waiters.RemoveAll(waiter => waiter.StartTick <= lastStartTick);
         }
-        waiters.RemoveAll(waiter => waiter.StartTick + timeoutTicks <= now);
-    }
-
-    static void Fail(List<Waiter> waiters, StoreError error, List<ReadReply> replies)
-    {
-        foreach (var waiter in waiters)
-            replies.Add(new(waiter.ReadId, error));
-        waiters.Clear();
     }
 
     /// <summary>Never zero: to the core zero means "no round".</summary>
