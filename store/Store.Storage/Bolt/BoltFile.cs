@@ -57,7 +57,7 @@ public sealed class BoltFile : IDisposable
         if (!buckets.TryGetValue(bucket, out var element))
             yield break;
         var root = BinaryPrimitives.ReadUInt64LittleEndian(element.Value.Span);
-        var elements = root == 0 ? Inline(element.Value[BoltFormat.BucketHeaderBytes..]) : Walk(root);
+        var elements = root == 0 ? Parse(meta.Root, element.Value[BoltFormat.BucketHeaderBytes..]) : Walk(root);
         ReadOnlyMemory<byte>? last = null;
         foreach (var (key, value, flags, child) in elements)
         {
@@ -168,8 +168,6 @@ public sealed class BoltFile : IDisposable
             throw Damaged(id, "the tree leads to more pages than the file has");
         return (Parse(id, ReadBytes(id, (int)(pages * meta.PageBytes))), pages);
     }
-
-    List<BoltElement> Inline(ReadOnlyMemory<byte> page) => Parse(meta.Root, page);
 
     List<BoltElement> Parse(ulong id, ReadOnlyMemory<byte> page)
     {

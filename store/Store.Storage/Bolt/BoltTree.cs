@@ -33,21 +33,11 @@ sealed class BoltTree(Func<int, ulong> takePages, Func<bool> areDrawn)
 
     internal void Finish()
     {
-        for (var level = 0; ; level++)
-        {
-            // A branch with a single child is none: the child is the root.
-            if (level > 0 && level == levels.Count - 1 && levels[level].Count == 1)
-            {
-                Root = levels[level].FirstChild;
-                return;
-            }
-            if (level == levels.Count - 1)
-            {
-                Root = Write(levels[level]);
-                return;
-            }
+        for (var level = 0; level < levels.Count - 1; level++)
             FinishPage(level);
-        }
+        // A branch with a single child is none: the child is the root.
+        var top = levels[^1];
+        Root = levels.Count > 1 && top.Count == 1 ? top.FirstChild : Write(top);
     }
 
     void Add(int level, in BoltElement element)

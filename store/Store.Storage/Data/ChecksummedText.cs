@@ -32,14 +32,14 @@ static class ChecksummedText
         return problem;
     }
 
+    /// <summary>The lines without a checksum, as <see cref="Parse"/> reads them.</summary>
+    internal static string Join(IEnumerable<(string Name, string Value)> lines) =>
+        string.Concat(lines.Select(line => $"{line.Name} {line.Value}\n"));
+
     static byte[] Encode(IEnumerable<(string Name, string Value)> lines)
     {
-        var text = new StringBuilder();
-        foreach (var (name, value) in lines)
-            text.Append(name).Append(' ').Append(value).Append('\n');
-        var crc = Crc(text.ToString());
-        text.Append(CrcName).Append(' ').Append(crc).Append('\n');
-        return Encoding.UTF8.GetBytes(text.ToString());
+        var text = Join(lines);
+        return Encoding.UTF8.GetBytes($"{text}{CrcName} {Crc(text)}\n");
     }
 
     /// <summary>The lines by name; null when there is no such file.</summary>

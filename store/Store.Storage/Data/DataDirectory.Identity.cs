@@ -74,14 +74,14 @@ public sealed partial class DataDirectory
 
     static DataOwner? OwnerOfLog(string folder) =>
         HoldsLog(folder)
-        && UnlessCorrupt<SegmentHeader?>(() => SegmentImage.ReadHeader(Segment.List(folder)[^1].Path))
+        && Disk.UnlessCorrupt<SegmentHeader?>(() => SegmentImage.ReadHeader(Segment.List(folder)[^1].Path))
             is { Identity: var owner }
             ? new(owner.ClusterId, new(owner.MemberId))
             : null;
 
     void RepairIdentity()
     {
-        if (Identity is not { } identity || UnlessCorrupt(() => ReadIdentityFile(Member)) is not null)
+        if (Identity is not { } identity || Disk.UnlessCorrupt(() => ReadIdentityFile(Member)) is not null)
             return;
         ChecksummedText.Write(IdentityFile, IdentityLines(identity));
         notices.Add($"{IdentityFile}: the file was missing or corrupt, and has been restored from its copy");

@@ -37,13 +37,13 @@ public sealed partial class DataDirectory
     {
         if (
             !HoldsLog(WalFolder)
-            || UnlessCorrupt(() => WalRecovery.Read(WalFolder, LogIdentity)?.Content) is not { } log
+            || Disk.UnlessCorrupt(() => WalRecovery.Read(WalFolder, LogIdentity)?.Content) is not { } log
         )
             return CorruptPart.Log;
         if (ReadState(describe) is not var (state, installed) || state.Index < log.Start.Index)
             return CorruptPart.State;
         // The state holds only committed entries, so it prevails over a log that contradicts it.
-        return UnlessCorrupt(() => BootRule.Decide(log, state.Index, state.Term, state.Config, installed)) is null
+        return Disk.UnlessCorrupt(() => BootRule.Decide(log, state.Index, state.Term, state.Config, installed)) is null
             ? CorruptPart.Log
             : CorruptPart.State;
     }
@@ -96,7 +96,7 @@ public sealed partial class DataDirectory
 
     /// <summary>Null when the state is missing or corrupt.</summary>
     StoredState? ReadState(Func<IKeyValueEngine, SnapshotMetadata> describe) =>
-        UnlessCorrupt(() =>
+        Disk.UnlessCorrupt(() =>
             StateDirectories.Read(StateFolder) is { } state
                 ? new StoredState(ReadPoint(state.Current, describe), state.Installed)
                 : null
@@ -119,18 +119,6 @@ public sealed partial class DataDirectory
         {
             // RocksDB reports some corrupt metadata as "not found", "not supported" or "invalid argument".
             throw new StorageException(ExitCode.DataCorrupt, $"{engine}: the state is corrupt: {rocks.Message}", e);
-        }
-    }
-
-    static T? UnlessCorrupt<T>(Func<T> read)
-    {
-        try
-        {
-            return read();
-        }
-        catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
-        {
-            return default;
         }
     }
 

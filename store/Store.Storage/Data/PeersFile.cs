@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Store.Protocol;
 using Store.Raft;
 using Store.State;
 
@@ -36,16 +35,7 @@ public sealed record PeersFile(
     /// <summary>Null when the file is missing or corrupt. It only holds copies, and the member rewrites it.</summary>
     internal static PeersFile? TryRead(string memberDirectory)
     {
-        ChecksummedLines? lines;
-        try
-        {
-            lines = ChecksummedText.Read(PathIn(memberDirectory));
-        }
-        catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
-        {
-            return null;
-        }
-        if (lines is null)
+        if (Disk.UnlessCorrupt(() => ChecksummedText.Read(PathIn(memberDirectory))) is not { } lines)
             return null;
         lines.RequireFormat(Format);
         return new(

@@ -43,21 +43,19 @@ sealed class StateDirectories
     internal static StateDirectories Open(string folder)
     {
         Disk.CreateFolder(folder);
-        if (Read(folder) is not { } folders)
-        {
-            // Without the pointer there must be no state but what a first start was making: which folder was in use
-            // cannot be guessed.
-            var engines = Directory.GetDirectories(folder, EnginePrefix + "*");
-            if (engines.Length > 0)
-                throw new StorageException(
-                    ExitCode.DataCorrupt,
-                    $"{CurrentFileOf(folder)}: the file is missing, although the directory contains a state"
-                );
-            var first = Path.Combine(folder, EnginePrefix + "00000001");
-            Point(folder, first, null);
-            return new(folder, first, null);
-        }
-        return folders;
+        if (Read(folder) is { } folders)
+            return folders;
+        // Without the pointer there must be no state but what a first start was making: which folder was in use
+        // cannot be guessed.
+        var engines = Directory.GetDirectories(folder, EnginePrefix + "*");
+        if (engines.Length > 0)
+            throw new StorageException(
+                ExitCode.DataCorrupt,
+                $"{CurrentFileOf(folder)}: the file is missing, although the directory contains a state"
+            );
+        var first = Path.Combine(folder, EnginePrefix + "00000001");
+        Point(folder, first, null);
+        return new(folder, first, null);
     }
 
     /// <summary>Changes nothing. Null where no engine is in use yet.</summary>

@@ -91,22 +91,13 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     /// <summary>The files that hold the state now. A compaction may delete them at any time.</summary>
     internal List<StateFile> Files()
     {
-        using var use = database.Use();
-        try
-        {
-            return database.Files();
-        }
-        catch (RocksException e)
-        {
-            throw Failed(folder, "the files of the state cannot be listed", e);
-        }
+        List<StateFile> files = [];
+        Run(folder, "the files of the state cannot be listed", () => files = database.Files());
+        return files;
     }
 
     /// <summary>Writes a new MANIFEST and CURRENT from memory. Blocks; safe beside writers.</summary>
-    internal void RewriteManifest()
-    {
-        using var use = database.Use();
-        try
+    internal void RewriteManifest() => Run(folder, "the MANIFEST cannot be rewritten", () =>
         {
             // RocksDB starts a new MANIFEST only to record a change. Flushing the deletion of an unused key is one.
             database.LimitManifest(1);
@@ -117,12 +108,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
             batch.Write();
             database.Flush();
             database.LimitManifest(RocksSettings.ManifestBytesMax);
-        }
-        catch (RocksException e)
-        {
-            throw Failed(folder, "the MANIFEST cannot be rewritten", e);
-        }
-    }
+        });
 
     /// <summary>Gives back to the disk what deleted rows still take. Blocks; safe beside readers and writers.</summary>
     public void Compact()
@@ -256,16 +242,8 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     /// writers.</summary>
     public void Flush()
     {
-        using var use = database.Use();
         var started = Stopwatch.GetTimestamp();
-        try
-        {
-            database.Flush();
-        }
-        catch (RocksException e)
-        {
-            throw Failed(folder, "the state cannot be made durable", e);
-        }
+        Run(folder, "the state cannot be made durable", database.Flush);
         options.Flushed?.Invoke(Stopwatch.GetElapsedTime(started));
     }
 
@@ -275,17 +253,23 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     {
         using var unchanged = saving.EnterScope();
         Flush();
+        Run(target, "a copy of the state cannot be made", () => database.Checkpoint(target));
+        // Without it the copy is whole, too: its first start only takes longer.
+        _ = LibC.Link(Path.Combine(folder, ChunkFile.FileName), Path.Combine(target, ChunkFile.FileName));
+    }
+
+    /// <summary>Keeps the database open during the operation, and translates its errors.</summary>
+    void Run(string path, string what, Action operation)
+    {
         using var use = database.Use();
         try
         {
-            database.Checkpoint(target);
+            operation();
         }
         catch (RocksException e)
         {
-            throw Failed(target, "a copy of the state cannot be made", e);
+            throw Failed(path, what, e);
         }
-        // Without it the copy is whole, too: its first start only takes longer.
-        _ = LibC.Link(Path.Combine(folder, ChunkFile.FileName), Path.Combine(target, ChunkFile.FileName));
     }
 
     StorageException Failed(string path, string what, RocksException e)
@@ -338,16 +322,9 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
         native.Dispose();
     }
 
-    sealed class Frozen : IEngineSnapshot
+    sealed class Frozen(RocksEngine engine) : IEngineSnapshot
     {
-        readonly RocksEngine engine;
-        readonly SnapshotHandle snapshot;
-
-        internal Frozen(RocksEngine engine)
-        {
-            this.engine = engine;
-            snapshot = new(engine.database);
-        }
+        readonly SnapshotHandle snapshot = new(engine.database);
 
         public byte[]? Get(Table table, ReadOnlySpan<byte> key)
         {

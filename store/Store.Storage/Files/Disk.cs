@@ -18,24 +18,14 @@ static class Disk
     /// there.</summary>
     internal static readonly AsyncLocal<Action?> BeforeOperation = new();
 
-    internal static IEnumerable<ReadOnlyMemory<byte>> CallsFor(ReadOnlyMemory<byte> content)
-    {
-        for (; content.Length > CallBytesMax; content = content[CallBytesMax..])
-            yield return content[..CallBytesMax];
-        yield return content;
-    }
-
     /// <summary>Makes what was written to the file durable. A failure is final: the kernel may have dropped the pages,
     /// so trying again proves nothing.</summary>
     internal static void DataSync(SafeFileHandle file, string path)
     {
         BeforeOperation.Value?.Invoke();
         while (LibC.DataSync(file) != 0)
-        {
-            if (Marshal.GetLastPInvokeError() == LibC.Interrupted)
-                continue;
-            throw Failed(path, "cannot be made durable (fdatasync)");
-        }
+            if (Marshal.GetLastPInvokeError() != LibC.Interrupted)
+                throw Failed(path, "cannot be made durable (fdatasync)");
     }
 
     /// <summary>Makes the names in a folder durable: after a create, a rename or a delete.</summary>
@@ -45,19 +35,10 @@ static class Disk
         var descriptor = LibC.Open(folder, LibC.OpenForReading);
         if (descriptor < 0)
             throw Failed(folder, "cannot be opened");
-        try
-        {
-            while (LibC.Sync(descriptor) != 0)
-            {
-                if (Marshal.GetLastPInvokeError() == LibC.Interrupted)
-                    continue;
+        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
+        while (LibC.Sync(descriptor) != 0)
+            if (Marshal.GetLastPInvokeError() != LibC.Interrupted)
                 throw Failed(folder, "its list of files cannot be made durable (fsync)");
-            }
-        }
-        finally
-        {
-            _ = LibC.Close(descriptor);
-        }
     }
 
     /// <summary>Runs an operation on the path, with .NET's exceptions turned into ours.</summary>
@@ -93,6 +74,19 @@ static class Disk
         }
     }
 
+    /// <summary>Returns the default value if the data is corrupt. Other failures are thrown.</summary>
+    internal static T? UnlessCorrupt<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
+        {
+            return default;
+        }
+    }
+
     /// <summary>Puts the file in place as a whole: a crash leaves the old content or the new one.</summary>
     internal static void WriteAtomically(string path, ReadOnlyMemory<byte> content)
     {
@@ -100,12 +94,8 @@ static class Disk
         Try(path, "cannot be written", () =>
         {
             using var file = File.OpenHandle(draft, FileMode.Create, FileAccess.Write);
-            var at = 0;
-            foreach (var piece in CallsFor(content))
-            {
-                RandomAccess.Write(file, piece.Span, at);
-                at += piece.Length;
-            }
+            for (var at = 0; at < content.Length; at += CallBytesMax)
+                RandomAccess.Write(file, content.Span.Slice(at, Math.Min(CallBytesMax, content.Length - at)), at);
             DataSync(file, draft);
         });
         Rename(draft, path);

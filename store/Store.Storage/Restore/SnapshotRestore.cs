@@ -62,16 +62,14 @@ public static class SnapshotRestore
             Remove(dataDirectory, keepFolder: true);
             if (walDirectory is not null)
                 WalFiles.ClearUnfinished(walDirectory, identity);
+            return false;
         }
-        return held is { } member
-            && (
-                member == identity
-                    ? true
-                    : throw new StorageException(
-                        $"{dataDirectory}: this holds the data of {member}, and {identity} was to be restored;"
-                            + " give another --data-dir"
-                    )
+        if (held != identity)
+            throw new StorageException(
+                $"{dataDirectory}: this holds the data of {held}, and {identity} was to be restored;"
+                    + " give another --data-dir"
             );
+        return true;
     }
 
     /// <summary>True when the folder is there. Files of etcd's log do not count.</summary>

@@ -166,17 +166,8 @@ public sealed class DirectorySalvage : IDisposable
             ?? state;
     }
 
-    static LogIndex? ReceivedAt(string engine)
-    {
-        try
-        {
-            return SnapshotManifest.Read(engine)?.Metadata.Index;
-        }
-        catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
-        {
-            return null;
-        }
-    }
+    static LogIndex? ReceivedAt(string engine) =>
+        Disk.UnlessCorrupt(() => SnapshotManifest.Read(engine))?.Metadata.Index;
 
     T? ReadSmallFile<T>(string path, Func<T?> read)
     {

@@ -119,7 +119,9 @@ sealed class WalSalvage(List<FileDamage> damage)
 
     void Take(ReadOnlyMemory<byte> payload)
     {
-        foreach (var item in ItemsOf(payload))
+        List<object> items = [];
+        Parse(payload, items);
+        foreach (var item in items)
         {
             switch (item)
             {
@@ -171,13 +173,6 @@ sealed class WalSalvage(List<FileDamage> damage)
         if (isCredible && found.Count > 0)
             last = found[^1].Index;
         return isCredible;
-    }
-
-    static List<object> ItemsOf(ReadOnlyMemory<byte> payload)
-    {
-        List<object> items = [];
-        Parse(payload, items);
-        return items;
     }
 
     /// <param name="items">Receives hard states, entries, marks, and the kind and index of each log position.</param>

@@ -1,4 +1,3 @@
-using Store.Protocol;
 using Store.Raft;
 
 namespace Store.Storage;
@@ -39,22 +38,12 @@ sealed record SnapshotManifest(SnapshotMetadata Metadata, IReadOnlyList<Snapshot
 
     /// <summary>Whether the directory holds every file of the snapshot for this point, at its full size. False for what
     /// an interrupted deletion or corruption has left.</summary>
-    internal static bool IsComplete(string folder, LogIndex index, Term term)
-    {
-        try
-        {
-            return Read(folder) is { } manifest
-                && (manifest.Metadata.Index, manifest.Metadata.Term) == (index, term)
-                && manifest.Parts.All(part =>
-                    new FileInfo(Path.Combine(folder, part.Name)) is { Exists: true } file
-                    && file.Length == part.SizeBytes
-                );
-        }
-        catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
-        {
-            return false;
-        }
-    }
+    internal static bool IsComplete(string folder, LogIndex index, Term term) =>
+        Disk.UnlessCorrupt(() => Read(folder)) is { } manifest
+        && (manifest.Metadata.Index, manifest.Metadata.Term) == (index, term)
+        && manifest.Parts.All(part =>
+            new FileInfo(Path.Combine(folder, part.Name)) is { Exists: true } file && file.Length == part.SizeBytes
+        );
 
     internal static IEnumerable<(string, string)> MetadataLines(SnapshotMetadata metadata) =>
         [

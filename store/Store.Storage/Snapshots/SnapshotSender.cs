@@ -108,11 +108,9 @@ public sealed class SnapshotSender(long lastRoundBytes)
 
     static byte[] Begin(OutgoingSnapshot snapshot)
     {
-        var text = new StringBuilder();
-        foreach (var (name, value) in SnapshotManifest.MetadataLines(snapshot.Metadata))
-            text.Append(name).Append(' ').Append(value).Append('\n');
-        foreach (var file in snapshot.Files)
-            text.Append($"part 0 {file.SizeBytes} {file.Name}\n");
-        return Encoding.UTF8.GetBytes(text.ToString());
+        var parts = snapshot.Files.Select(file => ("part", $"0 {file.SizeBytes} {file.Name}"));
+        return Encoding.UTF8.GetBytes(
+            ChecksummedText.Join([.. SnapshotManifest.MetadataLines(snapshot.Metadata), .. parts])
+        );
     }
 }

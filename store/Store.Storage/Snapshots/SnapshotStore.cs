@@ -5,17 +5,11 @@ namespace Store.Storage;
 
 /// <summary>A snapshot that has arrived whole and is durable, but not in use. Tell the core;
 /// <see cref="SnapshotStore.Install"/> it when the core accepts, else dispose.</summary>
-public sealed class ReceivedSnapshot : IDisposable
+public sealed class ReceivedSnapshot(string folder, SnapshotMetadata metadata) : IDisposable
 {
-    internal ReceivedSnapshot(string folder, SnapshotMetadata metadata)
-    {
-        Folder = folder;
-        Metadata = metadata;
-    }
+    public SnapshotMetadata Metadata => metadata;
 
-    public SnapshotMetadata Metadata { get; }
-
-    internal string Folder { get; }
+    internal string Folder => folder;
 
     internal bool IsInstalled { get; set; }
 

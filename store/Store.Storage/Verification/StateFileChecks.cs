@@ -15,7 +15,7 @@ static class StateFileChecks
     internal static void Table(Stream content, StateFile file)
     {
         var size = content.Length;
-        Table(size, size == file.SizeBytes ? CrcOf(content, size) : 0, file);
+        Table(size, size == file.SizeBytes ? Crc32C.Finish(AddCrc(Crc32C.Start, content, size)) : 0, file);
     }
 
     internal static void Table(long size, uint crc, StateFile file)
@@ -83,6 +83,4 @@ static class StateFileChecks
         }
         return crc;
     }
-
-    static uint CrcOf(Stream content, long count) => Crc32C.Finish(AddCrc(Crc32C.Start, content, count));
 }

@@ -38,24 +38,16 @@ ref struct FrameReader(ReadOnlyMemory<byte> payload)
         return nodes.ToImmutable();
     }
 
-    byte Byte()
-    {
-        var value = rest[0];
-        rest = rest[1..];
-        return value;
-    }
+    byte Byte() => Take(1)[0];
 
-    int Int32()
-    {
-        var value = BinaryPrimitives.ReadInt32LittleEndian(rest);
-        rest = rest[4..];
-        return value;
-    }
+    int Int32() => BinaryPrimitives.ReadInt32LittleEndian(Take(4));
 
-    ulong UInt64()
+    ulong UInt64() => BinaryPrimitives.ReadUInt64LittleEndian(Take(8));
+
+    ReadOnlySpan<byte> Take(int bytes)
     {
-        var value = BinaryPrimitives.ReadUInt64LittleEndian(rest);
-        rest = rest[8..];
-        return value;
+        var taken = rest[..bytes];
+        rest = rest[bytes..];
+        return taken;
     }
 }

@@ -81,11 +81,7 @@ sealed unsafe class SegmentImage : IDisposable
         var header = SegmentHeader.Read(sector.AsSpan(0, read), path);
         // A segment never grows, so bytes that were appended to the file are not part of the log.
         if (size < header.SegmentBytes)
-            throw WalDamage.At(
-                path,
-                Math.Min(size, header.SegmentBytes),
-                $"the segment has {size} bytes, {header.SegmentBytes} were prepared"
-            );
+            throw WalDamage.At(path, size, $"the segment has {size} bytes, {header.SegmentBytes} were prepared");
         return header;
     }
 

@@ -23,19 +23,10 @@ sealed class SegmentRemover : IDisposable
                     Disk.SyncFolder(folder);
                 }
             },
-            CancellationToken.None,
-            TaskContinuationOptions.None,
             TaskScheduler.Default
         );
     }
 
-    public void Dispose() =>
-        running
-            .ContinueWith(
-                _ => { },
-                CancellationToken.None,
-                TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default
-            )
-            .Wait();
+    /// <summary>Waits for the running removal and ignores its failure.</summary>
+    public void Dispose() => Task.WaitAny(running);
 }

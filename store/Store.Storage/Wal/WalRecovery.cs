@@ -151,30 +151,21 @@ sealed class WalRecovery
     /// <summary>The records stop here: cleanly, torn, or by damage.</summary>
     void JudgeEnd(SegmentImage image, int offset, ulong sequence, FrameReading reading, bool isNewest)
     {
+        StorageException Damaged(string what) => WalDamage.At(image.Path, offset, what);
         switch (reading.State)
         {
             case FrameState.HeaderDamaged:
-                throw WalDamage.At(image.Path, offset, $"the header of record {sequence} is damaged (CRC)");
+                throw Damaged($"the header of record {sequence} is damaged (CRC)");
             case FrameState.BodyDamaged:
-                throw WalDamage.At(
-                    image.Path,
-                    offset,
-                    $"record {sequence} is damaged (CRC): all of it was written and has changed since"
-                );
+                throw Damaged($"record {sequence} is damaged (CRC): all of it was written and has changed since");
             case FrameState.OutOfSequence:
-                throw WalDamage.At(image.Path, offset, $"record {sequence} is expected here, another one is found");
+                throw Damaged($"record {sequence} is expected here, another one is found");
         }
         if (!isNewest || offset == Frame.Sector)
-            throw WalDamage.At(
-                image.Path,
-                offset,
-                $"record {sequence} is missing or incomplete, although it was synced"
-            );
+            throw Damaged($"record {sequence} is missing or incomplete, although it was synced");
         if (FindLater(image, offset + Frame.Sector, sequence) is { } later)
         {
-            throw WalDamage.At(
-                image.Path,
-                offset,
+            throw Damaged(
                 $"record {sequence} is missing or incomplete, but a later record ({later.Sequence}) is whole"
                     + $" at offset {later.Offset}"
             );

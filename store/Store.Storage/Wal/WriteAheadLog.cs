@@ -76,22 +76,18 @@ public sealed class WriteAheadLog : IDisposable
     LogIndex? keptUpTo;
     StorageException? failure;
 
-    WriteAheadLog(string folder, WalOptions options, SegmentPreparer preparer, LogPosition start)
+    WriteAheadLog(string folder, WalOptions options, SegmentPreparer preparer, WalRecovery? recovery, LogPosition start)
     {
         this.folder = folder;
         this.options = options;
         this.preparer = preparer;
-        nextSequence = 1;
-        durable = written = start;
-        active = StartSegment(1, 0);
-    }
-
-    WriteAheadLog(string folder, WalOptions options, SegmentPreparer preparer, WalRecovery recovery)
-    {
-        this.folder = folder;
-        this.options = options;
-        this.preparer = preparer;
-        nextSequence = recovery.NextSequence;
+        nextSequence = recovery?.NextSequence ?? 1;
+        if (recovery is null)
+        {
+            durable = written = start;
+            active = StartSegment(1, 0);
+            return;
+        }
         var content = recovery.Content;
         durable = written = content.Entries is [.., var last]
             ? new(content.HardState, last.Index, last.Term, recovery.LastConfig)
@@ -124,9 +120,7 @@ public sealed class WriteAheadLog : IDisposable
         try
         {
             Disk.Try(ahead.DraftPath, "cannot be removed", () => File.Delete(ahead.DraftPath));
-            var log = recovery is null
-                ? new WriteAheadLog(folder, options, ahead, initial)
-                : new WriteAheadLog(folder, options, ahead, recovery);
+            var log = new WriteAheadLog(folder, options, ahead, recovery, initial);
             var start = new SnapshotMetadata(LogIndex.Zero, Term.Zero, MembershipConfig.Empty);
             return (log, recovery?.Content ?? new(default, start, [], null));
         }
