@@ -27,13 +27,8 @@ public static class AgentRanking
         ];
 
     /// <summary>How many are in front of a member; null when it cannot take backups.</summary>
-    public static int? RankOf(ulong self, IReadOnlyList<ulong> order)
-    {
-        for (var rank = 0; rank < order.Count; rank++)
-            if (order[rank] == self)
-                return rank;
-        return null;
-    }
+    public static int? RankOf(ulong self, IReadOnlyList<ulong> order) =>
+        order.ToList().IndexOf(self) is >= 0 and var rank ? rank : null;
 
     /// <summary>For whoever looks into the log of an agent that takes none.</summary>
     public static string Describe(int? rank, IReadOnlyList<ulong> order) =>

@@ -6,17 +6,10 @@ namespace Store.Agent.Backups;
 
 /// <summary>Buckets as the content of a backup: the file that a member would send of them, with its SHA-256 behind
 /// it.</summary>
-sealed class SnapshotImage : IDisposable
+/// <remarks>Construction goes through the buckets once; their content once more, unless it is short.</remarks>
+sealed class SnapshotImage(IReadOnlyList<BackendBucket> buckets, CancellationToken cancellationToken) : IDisposable
 {
-    readonly IReadOnlyList<BackendBucket> buckets;
-    readonly BoltLayout layout;
-
-    /// <summary>Goes through the buckets once; their content once more, unless it is short.</summary>
-    public SnapshotImage(IReadOnlyList<BackendBucket> buckets, CancellationToken cancellationToken)
-    {
-        this.buckets = buckets;
-        layout = BoltImage.Measure(buckets, cancellationToken);
-    }
+    readonly BoltLayout layout = BoltImage.Measure(buckets, cancellationToken);
 
     public long Bytes => layout.SizeBytes + SHA256.HashSizeInBytes;
 
@@ -30,7 +23,6 @@ sealed class SnapshotImage : IDisposable
             hash.AppendData(piece.Span);
             yield return piece;
         }
-        await Task.CompletedTask;
         yield return hash.GetHashAndReset();
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -68,9 +67,8 @@ public sealed class BackupKey
     {
         try
         {
-            return TryParse(File.ReadAllBytes(path), TimeProvider.System, out var key, out var problem)
-                ? key
-                : throw InvalidKey(path, problem);
+            return Parse(File.ReadAllBytes(path), TimeProvider.System, out var problem)
+                ?? throw InvalidKey(path, problem);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -101,34 +99,26 @@ public sealed class BackupKey
 
     /// <summary>Null when these bytes are no key.</summary>
     internal static BackupKey? Of(byte[] file, TimeProvider? time = null) =>
-        TryParse(file, time ?? TimeProvider.System, out var key, out _) ? key : null;
+        Parse(file, time ?? TimeProvider.System, out _);
 
     /// <param name="problem">What is wrong with it and what to do, when it is none.</param>
-    internal static bool TryParse(
-        byte[] file,
-        TimeProvider time,
-        [NotNullWhen(true)] out BackupKey? key,
-        out string problem
-    )
+    static BackupKey? Parse(byte[] file, TimeProvider time, out string problem)
     {
-        key = null;
         var text = Encoding.ASCII.GetString(file);
         if (!PemEncoding.TryFind(text, out var pem))
         {
             problem =
                 "an encryption key is 32 bytes, or these in hexadecimal or base64; make one with: openssl rand -hex 32";
-            if ((file.Length == KeyBytes ? file : SecretOf(text)) is { } alone)
-                key = new(file, alone, null, time);
-            return key is not null;
+            return (file.Length == KeyBytes ? file : SecretOf(text)) is { } alone ? new(file, alone, null, time) : null;
         }
-        if (!RsaKey.TryRead(text[pem.Location], out var pair, out problem))
-            return false;
+        if (RsaKey.Read(text[pem.Location], out problem) is not { } pair)
+            return null;
         problem =
             "beside the RSA key it must have one line that openssl rand -hex 32 prints, and nothing else:"
             + " backups are sealed with it";
-        if (SecretOf(text[..pem.Location.Start] + text[pem.Location.End..]) is { } secret)
-            key = new(file, secret, pair, time);
-        return key is not null;
+        return SecretOf(text[..pem.Location.Start] + text[pem.Location.End..]) is { } secret
+            ? new(file, secret, pair, time)
+            : null;
     }
 
     static bool IsPlaceholder(byte[] text)

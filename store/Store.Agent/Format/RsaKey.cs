@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 
 namespace Store.Agent.Format;
@@ -28,29 +27,27 @@ sealed class RsaKey
 
     public bool IsPrivate => privateKey is not null;
 
-    public static bool TryRead(string pem, [NotNullWhen(true)] out RsaKey? key, out string problem)
+    public static RsaKey? Read(string pem, out string problem)
     {
-        key = null;
         problem = $"its PEM is no RSA key of {BitsMin} bits or more; make one with: {Made}";
         if (pem.Contains("ENCRYPTED", StringComparison.Ordinal))
         {
             problem =
                 "its private key has a passphrase, which nobody could give here; openssl pkey -in FILE prints"
                 + " it without";
-            return false;
+            return null;
         }
         try
         {
             using var rsa = RSA.Create();
             rsa.ImportFromPem(pem);
-            if (rsa.KeySize >= BitsMin)
-                key = new(rsa, pem.Contains("PRIVATE", StringComparison.Ordinal));
+            return rsa.KeySize >= BitsMin ? new(rsa, pem.Contains("PRIVATE", StringComparison.Ordinal)) : null;
         }
         catch (Exception e) when (e is ArgumentException or CryptographicException)
         {
             // Another kind of key, a certificate, or damaged.
+            return null;
         }
-        return key is not null;
     }
 
     public byte[] Encrypt(byte[] secret)

@@ -50,10 +50,7 @@ public sealed class MemberClient : IDisposable
     {
         var status = await StatusAsync(channel, cancellationToken);
         var cluster = await CallAsync(
-            headers =>
-                new Backup.BackupClient(channel)
-                    .ClusterAsync(new(), headers, Deadline, cancellationToken)
-                    .ResponseAsync,
+            call => new Backup.BackupClient(channel).ClusterAsync(new(), call),
             cancellationToken
         );
         return cluster.Incarnation == 0 ? status : status with { Incarnation = BackupName.Number(cluster.Incarnation) };
@@ -64,10 +61,7 @@ public sealed class MemberClient : IDisposable
     public async Task<IReadOnlyList<MemberStatus>> AllAsync(CancellationToken cancellationToken)
     {
         var list = await CallAsync(
-            headers =>
-                new Cluster.ClusterClient(channel)
-                    .MemberListAsync(new(), headers, Deadline, cancellationToken)
-                    .ResponseAsync,
+            call => new Cluster.ClusterClient(channel).MemberListAsync(new(), call),
             cancellationToken
         );
         var answers = await Task.WhenAll(
@@ -92,8 +86,8 @@ public sealed class MemberClient : IDisposable
     {
         try
         {
-            return await CallAsync(
-                async headers =>
+            return await AskAsync(
+                async (_, headers) =>
                 {
                     var call = new Backup.BackupClient(channel).Copy(
                         new()
@@ -133,10 +127,6 @@ public sealed class MemberClient : IDisposable
         }
     }
 
-    /// <summary>Anything else, also of an etcd; with a login if there is one to make.</summary>
-    public Task<T> AskAsync<T>(Func<GrpcChannel, Metadata, Task<T>> question, CancellationToken cancellationToken) =>
-        CallAsync(headers => question(channel, headers), cancellationToken);
-
     public void Dispose() => channel.Dispose();
 
     internal static async Task<T> AskAsync<T>(Func<Task<T>> question)
@@ -174,10 +164,7 @@ public sealed class MemberClient : IDisposable
     async Task<MemberStatus> StatusAsync(GrpcChannel at, CancellationToken cancellationToken)
     {
         var status = await CallAsync(
-            headers =>
-                new Maintenance.MaintenanceClient(at)
-                    .StatusAsync(new(), headers, Deadline, cancellationToken)
-                    .ResponseAsync,
+            call => new Maintenance.MaintenanceClient(at).StatusAsync(new(), call),
             cancellationToken
         );
         return new(
@@ -191,14 +178,17 @@ public sealed class MemberClient : IDisposable
         );
     }
 
-    /// <summary>With a login if there is one to make. One that has run out is made anew, once.</summary>
-    async Task<T> CallAsync<T>(Func<Metadata, Task<T>> call, CancellationToken cancellationToken)
+    Task<T> CallAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellationToken) =>
+        AskAsync((_, headers) => call(new(headers, Deadline, cancellationToken)).ResponseAsync, cancellationToken);
+
+    /// <summary>Runs any call, also against etcd. Authenticates if needed, and renews an expired token once.</summary>
+    public async Task<T> AskAsync<T>(Func<GrpcChannel, Metadata, Task<T>> call, CancellationToken cancellationToken)
     {
         for (var again = false; ; again = true)
         {
             try
             {
-                return await AskAsync(async () => await call(await HeadersAsync(cancellationToken)));
+                return await AskAsync(async () => await call(channel, await HeadersAsync(cancellationToken)));
             }
             // Nobody has answered: the failure is this side's, and not what a member said.
             catch (BackupException e)

@@ -19,14 +19,20 @@ sealed class VerificationStore(IBackupTarget target, BackupKey? key)
     {
         try
         {
+            if (
+                await target.GetAsync(BackupName.VerificationOf(folder), BytesMax, cancellationToken) is not { } content
+            )
+                return null;
+            var text = SignedJson.Read(content);
             return
-                await target.GetAsync(BackupName.VerificationOf(folder), BytesMax, cancellationToken) is { } content
-                && Open(content) is { Result: { } result } held
+                text.Verify(key)
+                && JsonSerializer.Deserialize(text.Json, VerificationJson.Default.StoredVerification)
+                    is { Result: { } result } held
                 && held.Folder == folder
                 ? Sanitize(result)
                 : null;
         }
-        catch (BackupException e) when (e.Failure == BackupFailure.Damaged)
+        catch (Exception e) when (e is JsonException or BackupException { Failure: BackupFailure.Damaged })
         {
             return null;
         }
@@ -63,21 +69,6 @@ sealed class VerificationStore(IBackupTarget target, BackupKey? key)
             ),
             cancellationToken
         );
-
-    StoredVerification? Open(byte[] content)
-    {
-        var text = SignedJson.Read(content);
-        if (!text.Verify(key))
-            return null;
-        try
-        {
-            return JsonSerializer.Deserialize(text.Json, VerificationJson.Default.StoredVerification);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
 }
 
 /// <param name="Folder">Where it belongs: a record that was copied to another cluster's folder counts for nothing

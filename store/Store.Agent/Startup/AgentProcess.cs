@@ -19,6 +19,7 @@ namespace Store.Agent.Startup;
 public static class AgentProcess
 {
     static readonly TimeSpan FilesInterval = TimeSpan.FromSeconds(5);
+    static readonly TimeProvider Time = TimeProvider.System;
 
     public static async Task RunAsync(
         AgentOptions options,
@@ -31,7 +32,7 @@ public static class AgentProcess
         LowPriority.Apply(idle: false);
         PrepareScratch(options.ScratchFolder);
         var state = new AgentState();
-        AgentMetrics.Observe(state, TimeProvider.System);
+        AgentMetrics.Observe(state, Time);
         using var metrics = StartMetrics();
         await using var control = options.ControlUrl is { } url
             ? await ControlEndpoint.ServeAsync(url, options.Member, state)
@@ -39,9 +40,11 @@ public static class AgentProcess
         // Last, so that the control port is open once the agent reports its status.
         await using var server = await ServeAsync(options, state, metrics);
         AgentLog.Serving(logger, options.ListenUrl.ToString(), options.ControlUrl?.ToString() ?? "");
-        while (await OpenAsync(options, version, state, logger, stopping) is { } opened)
+        while (!stopping.IsCancellationRequested)
         {
-            using var services = opened;
+            using var services = await OpenAsync(options, version, state, logger, stopping);
+            if (services is null)
+                continue;
             AgentLog.Starting(
                 logger,
                 version,
@@ -55,15 +58,9 @@ public static class AgentProcess
             try
             {
                 await Task.WhenAll(
-                    RunThenCancelAsync(
-                        new BackupLoop(options, services, state, TimeProvider.System, logger).RunAsync,
-                        ending
-                    ),
-                    RunThenCancelAsync(
-                        new VerificationLoop(options, services, state, TimeProvider.System, logger).RunAsync,
-                        ending
-                    ),
-                    RunThenCancelAsync(new QueryLoop(services, state, TimeProvider.System, logger).RunAsync, ending),
+                    RunThenCancelAsync(new BackupLoop(options, services, state, Time, logger).RunAsync, ending),
+                    RunThenCancelAsync(new VerificationLoop(options, services, state, Time, logger).RunAsync, ending),
+                    RunThenCancelAsync(new QueryLoop(services, state, Time, logger).RunAsync, ending),
                     RunThenCancelAsync(services.WatchKeyFileAsync, ending)
                 );
                 if (!stopping.IsCancellationRequested)
@@ -79,7 +76,7 @@ public static class AgentProcess
 
     /// <summary>Files with a key or certificates may come later than the agent, or be set right while it runs: it waits
     /// for them, since it shares its fate with a member.</summary>
-    /// <returns>Null when it was told to stop.</returns>
+    /// <returns>Null after a failure and a delay.</returns>
     static async Task<AgentServices?> OpenAsync(
         AgentOptions options,
         string version,
@@ -88,26 +85,23 @@ public static class AgentProcess
         CancellationToken stopping
     )
     {
-        while (!stopping.IsCancellationRequested)
+        try
         {
-            try
-            {
-                var services = new AgentServices(options, version, TimeProvider.System);
-                state.Reset(services.Location, services.Reader.Recipient);
-                return services;
-            }
-            catch (Exception e)
-            {
-                await WaitAsync(e, state, logger, stopping);
-            }
+            var services = new AgentServices(options, version, Time);
+            state.Reset(services.Location, services.Reader.Recipient);
+            return services;
         }
-        return null;
+        catch (Exception e)
+        {
+            await WaitAsync(e, state, logger, stopping);
+            return null;
+        }
     }
 
     static async Task WaitAsync(Exception e, AgentState state, ILogger logger, CancellationToken stopping)
     {
         var failure = BackupException.Of(e);
-        state.RecordFailure(failure, TimeProvider.System.GetUtcNow());
+        state.RecordFailure(failure, Time.GetUtcNow());
         AgentLog.AttemptFailed(logger, failure.Failure.ToString(), failure.Message, FilesInterval.TotalSeconds);
         await Task.Delay(FilesInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

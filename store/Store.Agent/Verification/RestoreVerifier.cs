@@ -23,16 +23,16 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
     )
     {
         var (at, started) = (time.GetUtcNow(), Stopwatch.GetTimestamp());
+        VerificationResult Result(long revision, bool hashCompared, string? problem) =>
+            new(at, Stopwatch.GetElapsedTime(started), revision, hashCompared, problem, reader.Recipient is not null);
+
         var content = await catalog.ReadAsync(cluster, cancellationToken);
         if (RecoveryPlan.Newest(content.Backups) is not { } plan)
-            return new(
-                at,
-                Stopwatch.GetElapsedTime(started),
+            return Result(
                 0,
-                HashCompared: false,
+                hashCompared: false,
                 "there is no full backup that can be restored"
-                    + (content.UnusableSummary is [var first, ..] ? $": {first}" : ""),
-                reader.Recipient is not null
+                    + (content.UnusableSummary is [var first, ..] ? $": {first}" : "")
             );
         var end = plan.Chain[^1];
         var compared =
@@ -43,15 +43,7 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
             && reference.To <= plan.Until
                 ? reference
             : null;
-        var problem = await FindProblemAsync(plan, compared, cancellationToken);
-        return new(
-            at,
-            Stopwatch.GetElapsedTime(started),
-            plan.Until,
-            compared is not null,
-            problem,
-            reader.Recipient is not null
-        );
+        return Result(plan.Until, compared is not null, await FindProblemAsync(plan, compared, cancellationToken));
     }
 
     async Task<string?> FindProblemAsync(RecoveryPlan plan, Manifest? compared, CancellationToken cancellationToken)

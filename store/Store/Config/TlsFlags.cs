@@ -50,38 +50,13 @@ static class TlsFlags
         Text("tls-max-version", "", "Highest TLS version."),
     ];
 
-    public static TlsOptions Clients(FlagValues flags) =>
-        Allow(
-            flags,
-            ClientNames,
-            "client-cert-allowed-hostname",
-            Read(flags, "", "client-", "auto-tls", "client-cert-auth")
-        );
+    public static TlsOptions Clients(FlagValues flags) => Read(flags, prefix: "", side: "client-");
 
     public static TlsOptions Peers(FlagValues flags) =>
-        Allow(
-            flags,
-            "peer-cert-allowed-cn",
-            "peer-cert-allowed-hostname",
-            Read(flags, "peer-", "peer-", "peer-auto-tls", "peer-client-cert-auth")
-        ) with
+        Read(flags, prefix: "peer-", side: "peer-") with
         {
             SkipClientSanVerification = flags["peer-skip-client-san-verification"].Boolean,
         };
-
-    static TlsOptions Allow(FlagValues flags, string namesFlag, string hostsFlag, TlsOptions options)
-    {
-        var (names, hosts) = (flags[namesFlag].List, flags[hostsFlag].List);
-        return names.Length > 0 && hosts.Length > 0
-            ? throw new ConfigurationException(
-                $"--{namesFlag} and --{hostsFlag} are mutually exclusive; give one of them"
-            )
-            : options with
-            {
-                AllowedCommonNames = names,
-                AllowedHostNames = hosts,
-            };
-    }
 
     /// <summary>Every https URL of a listener needs a certificate.</summary>
     public static void Require(TlsOptions tls, IEnumerable<Uri> urls, string kind)
@@ -93,11 +68,16 @@ static class TlsFlags
             );
     }
 
-    static TlsOptions Read(FlagValues flags, string prefix, string crlPrefix, string auto, string auth)
+    /// <param name="side">The prefix of those flags that have one for clients, too.</param>
+    static TlsOptions Read(FlagValues flags, string prefix, string side)
     {
         var (cert, key) = Pair(flags, prefix + "cert-file", prefix + "key-file");
         var (dialCert, dialKey) = Pair(flags, prefix + "client-cert-file", prefix + "client-key-file");
         var (protocols, suites) = Versions(flags);
+        var years = flags["self-signed-cert-validity"].InRange(1, 100);
+        var (names, hosts) = (side + "cert-allowed-cn", side + "cert-allowed-hostname");
+        if (flags[names].List.Length > 0 && flags[hosts].List.Length > 0)
+            throw new ConfigurationException($"--{names} and --{hosts} are mutually exclusive; give one of them");
         return new()
         {
             FlagPrefix = prefix,
@@ -106,10 +86,12 @@ static class TlsFlags
             DialCertFile = dialCert,
             DialKeyFile = dialKey,
             TrustedCaFile = flags[prefix + "trusted-ca-file"].Text,
-            CrlFile = flags[crlPrefix + "crl-file"].Text,
-            ClientCertAuth = flags[auth].Boolean,
-            SelfSigned = flags[auto].Boolean && cert.Length == 0,
-            SelfSignedYears = flags["self-signed-cert-validity"].InRange(1, 100),
+            CrlFile = flags[side + "crl-file"].Text,
+            ClientCertAuth = flags[prefix + "client-cert-auth"].Boolean,
+            SelfSigned = flags[prefix + "auto-tls"].Boolean && cert.Length == 0,
+            SelfSignedYears = years,
+            AllowedCommonNames = flags[names].List,
+            AllowedHostNames = flags[hosts].List,
             Protocols = protocols,
             CipherSuites = suites,
         };

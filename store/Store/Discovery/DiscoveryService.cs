@@ -61,9 +61,10 @@ sealed class DiscoveryService(
             new() { HttpHandler = options.Tls.CreateHandler(endpoint), DisposeHttpClient = true }
         );
         var credentials = await CredentialsAsync(channel, cancellationToken);
+        CallOptions Call() => new(credentials, Deadline, cancellationToken);
         var kv = new KV.KVClient(channel);
-        var size = await SizeAsync(kv, credentials, cancellationToken);
-        var registered = await MembersAsync(kv, credentials, cancellationToken);
+        var size = await SizeAsync(kv, Call());
+        var registered = await MembersAsync(kv, Call());
         var key = $"{registry}/members/{id}";
         var position = registered.FindIndex(member => member.Key == key);
         if (position < 0 && registered.Count >= size)
@@ -75,8 +76,8 @@ sealed class DiscoveryService(
         {
             var contents = string.Join(',', self.PeerUrls.Select(url => $"{self.Name}={url}"));
             var put = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(contents) };
-            await kv.PutAsync(put, credentials, Deadline, cancellationToken);
-            registered = await MembersAsync(kv, credentials, cancellationToken);
+            await kv.PutAsync(put, Call());
+            registered = await MembersAsync(kv, Call());
             position = registered.FindIndex(member => member.Key == key);
         }
 
@@ -107,14 +108,9 @@ sealed class DiscoveryService(
         return new() { { "token", answer.Token } };
     }
 
-    async Task<int> SizeAsync(KV.KVClient kv, Metadata credentials, CancellationToken cancellationToken)
+    async Task<int> SizeAsync(KV.KVClient kv, CallOptions call)
     {
-        var found = await kv.RangeAsync(
-            new() { Key = ByteString.CopyFromUtf8(registry + "/_config/size") },
-            credentials,
-            Deadline,
-            cancellationToken
-        );
+        var found = await kv.RangeAsync(new() { Key = ByteString.CopyFromUtf8(registry + "/_config/size") }, call);
         if (found.Kvs is not [var entry])
             throw new BootException(
                 $"discovery: size key not found: put the number of members under {registry}/_config/size first"
@@ -129,11 +125,7 @@ sealed class DiscoveryService(
             );
     }
 
-    async Task<List<(string Key, string Value)>> MembersAsync(
-        KV.KVClient kv,
-        Metadata credentials,
-        CancellationToken cancellationToken
-    )
+    async Task<List<(string Key, string Value)>> MembersAsync(KV.KVClient kv, CallOptions call)
     {
         var range = new RangeRequest
         {
@@ -142,7 +134,7 @@ sealed class DiscoveryService(
             SortTarget = RangeRequest.Types.SortTarget.Create,
             SortOrder = RangeRequest.Types.SortOrder.Ascend,
         };
-        var found = await kv.RangeAsync(range, credentials, Deadline, cancellationToken);
+        var found = await kv.RangeAsync(range, call);
         return [.. found.Kvs.Select(entry => (entry.Key.ToStringUtf8(), entry.Value.ToStringUtf8()))];
     }
 

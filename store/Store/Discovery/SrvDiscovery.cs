@@ -17,27 +17,18 @@ sealed class SrvDiscovery(DiscoveryOptions.Srv options, InitialMember self, SrvR
     public async Task<ImmutableArray<InitialMember>> FindAsync(CancellationToken cancellationToken)
     {
         var suffix = options.ServiceName.Length > 0 ? "-" + options.ServiceName : "";
-        string[] names =
-        [
-            $"_etcd-server-ssl{suffix}._tcp.{options.Domain}",
-            $"_etcd-server{suffix}._tcp.{options.Domain}",
-        ];
+        var secured = $"_etcd-server-ssl{suffix}._tcp.{options.Domain}";
+        var plain = $"_etcd-server{suffix}._tcp.{options.Domain}";
+        async Task<IEnumerable<string>> UrlsAsync(string name, string scheme) =>
+            (await records.FindAsync(name, cancellationToken)).Select(target =>
+                $"{scheme}://{target.Host}:{target.Port}"
+            );
         try
         {
-            var secured = (await records.FindAsync(names[0], cancellationToken)).Select(target =>
-                (Scheme: "https", target)
-            );
-            var plain = (await records.FindAsync(names[1], cancellationToken)).Select(target =>
-                (Scheme: "http", target)
-            );
-            var urls = secured
-                .Concat(plain)
-                .Select(found => $"{found.Scheme}://{found.target.Host}:{found.target.Port}")
-                .Distinct(StringComparer.Ordinal)
-                .ToArray();
+            var urls = (await UrlsAsync(secured, "https")).Union(await UrlsAsync(plain, "http")).ToArray();
             if (urls.Length == 0)
                 throw new BootException(
-                    $"error querying DNS SRV records: neither {names[0]} nor {names[1]} "
+                    $"error querying DNS SRV records: neither {secured} nor {plain} "
                         + (
                             records.Failure is { } failure
                                 ? $"was found; check --discovery-srv and the name servers: {failure.Message}"

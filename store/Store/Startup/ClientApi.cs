@@ -17,7 +17,9 @@ using Store.Config;
 using Store.Debugging;
 using Store.History;
 using Store.History.WebConsole;
+using Store.Node;
 using Store.Node.Replication;
+using Store.Rpc.Audit;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Gateway;
@@ -39,7 +41,8 @@ static class ClientApi
 
     public static RequestRouter Create(
         ServerOptions options,
-        ServedMember member,
+        StoreNode member,
+        AuditLog? audit,
         FlowController flow,
         WebApplication host
     )
@@ -50,7 +53,7 @@ static class ClientApi
             ? new JsonWebTokens(node, key, life, Time)
             : new SimpleTokens(node, options.AuthTokens.SimpleTimeToLive, options.Memory.Tokens, Time);
         var access = new AccessControl(node, tokens, options.ClientTls.ClientCertAuth, options.AuthRequirement);
-        member.Audit?.Limiter.RequiresAuthentication = () => !access.IsOff || options.AuthRequirement is not null;
+        audit?.Limiter.RequiresAuthentication = () => !access.IsOff || options.AuthRequirement is not null;
         var leaderLoss = new LeaderLossMonitor(
             () => node.ExpectsLeader,
             TimeSpan.FromMilliseconds(options.ElectionTimeoutMs),
@@ -66,7 +69,7 @@ static class ClientApi
             options.Warnings,
             host.Lifetime.ApplicationStopping
         );
-        var pipeline = new RpcPipeline(settings, node, flow, access, member.Audit, leaderLoss, running, logger);
+        var pipeline = new RpcPipeline(settings, node, flow, access, audit, leaderLoss, running, logger);
         var grpc = new GrpcEndpoint(table, pipeline, flow.SendTimeout, host.Services);
 
         var limits = new GatewayLimits(options.MessageBytesMax, TxnOperationCount.Most(options.TxnOperationsMax), flow);
@@ -77,7 +80,7 @@ static class ClientApi
             .. new DebugPages(running, node).Routes,
         ];
         var guard = new CrossSiteGuard(options.Http, options.AdvertiseClientUrls.Select(url => new Uri(url)));
-        return new(table, grpc, routes, new(options.Http, guard, access), member.Audit);
+        return new(table, grpc, routes, new(options.Http, guard, access), audit);
     }
 
     public static ApiOptions OptionsOf(ServerOptions options) =>
@@ -102,7 +105,7 @@ static class ClientApi
 
     static ImmutableArray<RpcMethod> Methods(
         ServerOptions options,
-        ServedMember member,
+        StoreNode member,
         FlowController flow,
         AccessControl access,
         ITokens tokens,
@@ -129,8 +132,8 @@ static class ClientApi
             api,
             identity,
             node,
-            member.Size,
-            member.LastWrite,
+            () => member.Size,
+            () => member.LastWrite,
             member.Defragment,
             CompactionHashes.Of(node, Time),
             flow

@@ -10,8 +10,6 @@ using Store.Config;
 using Store.Net.Http2;
 using Store.Net.Listeners;
 using Store.Node;
-using Store.Node.Maintenance;
-using Store.Node.Replication;
 using Store.Rpc.Audit;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Http;
@@ -21,33 +19,18 @@ using Store.Rpc.Wire;
 
 namespace Store.Startup;
 
-/// <summary>What the client side needs of the member behind it.</summary>
-sealed record ServedMember(
-    MemberIdentity Identity,
-    INode Loop,
-    Func<StoreSize> Size,
-    Func<DateTime> LastWrite,
-    Action Defragment,
-    AuditLog? Audit
-);
-
 /// <summary>The web server in front of one member: gRPC and HTTP/1.1 on the client ports, health and metrics on the
 /// metrics ports.</summary>
-sealed class ClientServer : IAsyncDisposable
+sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPorts ports) : IAsyncDisposable
 {
-    readonly ImmutableArray<WebApplication> applications;
-    readonly ClientPorts ports;
-
-    ClientServer(ImmutableArray<WebApplication> applications, ClientPorts ports) =>
-        (this.applications, this.ports) = (applications, ports);
-
-    /// <summary>Starts the web server: metrics ports answer at once, client ports once <see cref="AdmitAsync"/> was
+    /// <summary>Starts the web server: metrics ports answer at once, client ports once <see cref="Admit"/> was
     /// called.</summary>
     public static async Task<ClientServer> StartAsync(
         ServerOptions options,
         ClientPorts ports,
         TlsAcceptor? tls,
-        ServedMember member,
+        StoreNode member,
+        AuditLog? audit,
         ILoggerProvider logging,
         CancellationToken cancellationToken
     )
@@ -62,9 +45,9 @@ sealed class ClientServer : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, flow));
         GrpcEndpoint.AddServices(builder.Services.AddSingleton(flow));
         var application = builder.Build();
-        var router = ClientApi.Create(options, member, flow, application);
+        var router = ClientApi.Create(options, member, audit, flow, application);
         application.Run(router.InvokeAsync);
-        ReplicaMetrics.Observe(options, member.Identity, member.Loop, member.Size);
+        ReplicaMetrics.Observe(options, member.Identity, member.Loop, () => member.Size);
         ImmutableArray<WebApplication> applications = ports.Metrics is []
             ? [application]
             : [application, BuildMetrics(options, ports, tls, router, logging)];

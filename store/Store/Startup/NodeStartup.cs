@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Store.Config;
 using Store.Discovery;
 using Store.Node;
+using Store.Node.Bootstrap;
 using Store.Node.Configuration;
 
 namespace Store.Startup;
@@ -18,21 +19,32 @@ static class NodeStartup
     {
         var (acceptor, dialer) = TlsStartup.ForPeers(options, time, logger);
         PeerPort.RequireFree(options);
-        var discovery = options.Discovery is null
-            ? null
-            : new MemberDiscovery(options.Discovery is DiscoveryOptions.Srv, token =>
-                ClusterDiscovery.FindAsync(options.Discovery, options, time, logger, token)
-            );
         return StoreNode.StartAsync(
             options with
             {
-                MemberDiscovery = discovery,
+                MemberDiscovery = DiscoveryOf(options, time, logger),
             },
             dialer,
-            async node => await PeerPort.OpenAsync(options, acceptor, node, logger, cancellationToken),
+            node => PeerPort.OpenAsync(options, acceptor, node, logger, cancellationToken),
             time,
             logger,
             cancellationToken
         );
+    }
+
+    static MemberDiscovery? DiscoveryOf(ServerOptions options, TimeProvider time, ILogger logger)
+    {
+        // Without --initial-cluster, the list contains only this member.
+        InitialMember Self() => options.InitialCluster.Single();
+        return options.Discovery switch
+        {
+            DiscoveryOptions.Service service => new(FindsRunningClusters: false, token =>
+                new DiscoveryService(service, Self(), InitialMembership.Of(options).Self, time, logger).FindAsync(token)
+            ),
+            DiscoveryOptions.Srv srv => new(FindsRunningClusters: true, token =>
+                new SrvDiscovery(srv, Self(), SrvResolver.OfSystem()).FindAsync(token)
+            ),
+            _ => null,
+        };
     }
 }

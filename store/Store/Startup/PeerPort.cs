@@ -26,12 +26,8 @@ namespace Store.Startup;
 /// to, so that leadership can be handed over in between. It speaks HTTP/1.1: the upgrade to the peer protocol,
 /// /members (how a new member finds itself), /version, /health, /raft/probing and /downgrade/enabled.
 /// </summary>
-sealed class PeerPort : IAsyncDisposable
+static class PeerPort
 {
-    readonly WebApplication application;
-
-    PeerPort(WebApplication application) => this.application = application;
-
     /// <summary>Whether the ports can be had is asked before anything is on disk: what a new cluster writes there holds
     /// for ever, a wrong port too.</summary>
     /// <exception cref="ConfigurationException">One cannot.</exception>
@@ -56,7 +52,7 @@ sealed class PeerPort : IAsyncDisposable
     static ConfigurationException Taken(string why) =>
         new($"cannot listen on the peer URL: {why}; stop what uses the port, or change --listen-peer-urls");
 
-    public static async Task<PeerPort> OpenAsync(
+    public static async Task<IAsyncDisposable> OpenAsync(
         ServerOptions options,
         TlsAcceptor? tls,
         StoreNode node,
@@ -92,7 +88,7 @@ sealed class PeerPort : IAsyncDisposable
         }
         foreach (var url in urls)
             StartupLog.ServingPeers(logger, url.ToString());
-        return new(application);
+        return application;
     }
 
     static void Listen(KestrelServerOptions kestrel, Uri url, TlsAcceptor? tls, ConnectionLimit limit)
@@ -134,6 +130,9 @@ sealed class PeerPort : IAsyncDisposable
 
     static Task AnswerAsync(HttpContext http, StoreNode node)
     {
+        Task TextAsync(string text, int status = StatusCodes.Status200OK) =>
+            PlainResponse.WriteAsync(http, status, PlainResponse.Text, text);
+
         var loop = node.Loop;
         switch (http.Request.Path.Value)
         {
@@ -148,33 +147,15 @@ sealed class PeerPort : IAsyncDisposable
             // Some probe members as etcd's do each other.
             case "/raft/probing":
                 var now = DateTime.UtcNow.ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'", CultureInfo.InvariantCulture);
-                return PlainResponse.WriteAsync(
-                    http,
-                    StatusCodes.Status200OK,
-                    PlainResponse.Text,
-                    $$"""{"OK":true,"Now":"{{now}}"}""" + "\n"
-                );
+                return TextAsync($$"""{"OK":true,"Now":"{{now}}"}""" + "\n");
             case "/downgrade/enabled":
-                var isEnabled = loop.View.Cluster.DowngradeTarget.Length > 0 ? "true" : "false";
-                return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Text, isEnabled);
+                return TextAsync(loop.View.Cluster.DowngradeTarget.Length > 0 ? "true" : "false");
             case "/health":
                 return loop.Status.Leader.IsNone
-                    ? PlainResponse.WriteAsync(
-                        http,
-                        StatusCodes.Status503ServiceUnavailable,
-                        PlainResponse.Text,
-                        HealthChecks.HealthBody("RAFT NO LEADER")
-                    )
-                    : PlainResponse.WriteAsync(
-                        http,
-                        StatusCodes.Status200OK,
-                        PlainResponse.Text,
-                        HealthChecks.HealthBody(null)
-                    );
+                    ? TextAsync(HealthChecks.HealthBody("RAFT NO LEADER"), StatusCodes.Status503ServiceUnavailable)
+                    : TextAsync(HealthChecks.HealthBody(null));
             default:
                 return PlainResponse.NotFoundAsync(http);
         }
     }
-
-    public ValueTask DisposeAsync() => application.DisposeAsync();
 }

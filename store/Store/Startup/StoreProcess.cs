@@ -25,7 +25,7 @@ namespace Store.Startup;
 /// then clients, when the cluster has heard of this member. SIGTERM and SIGINT undo it in the opposite order after
 /// leadership was handed over.
 /// </summary>
-public static class StoreProcess
+public sealed class StoreProcess(ServerOptions options, ILogger logger, CancellationToken stopping)
 {
     static readonly TimeSpan ReadyPollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -81,7 +81,7 @@ public static class StoreProcess
         using var signals = new StopSignals(signal => StartupLog.Stopping(logger, signal));
         try
         {
-            return await RunAsync(options, lines, logging, logger, signals.Stopping);
+            return await new StoreProcess(options, logger, signals.Stopping).RunMemberAsync(lines, logging);
         }
         catch (OperationCanceledException) when (signals.Stopping.IsCancellationRequested)
         {
@@ -89,15 +89,9 @@ public static class StoreProcess
         }
     }
 
-    static async Task<int> RunAsync(
-        ServerOptions options,
-        EtcdLoggerProvider lines,
-        ILoggerFactory logging,
-        ILogger logger,
-        CancellationToken stopping
-    )
+    async Task<int> RunMemberAsync(EtcdLoggerProvider lines, ILoggerFactory logging)
     {
-        LogStart(options, logger);
+        LogStart();
         foreach (var notice in options.Notices)
             StartupLog.ConfigurationNotice(logger, notice);
         var tls = TlsStartup.ForClients(options, TimeProvider.System, logger);
@@ -118,16 +112,7 @@ public static class StoreProcess
         await using var ports = await ClientPorts.BindAsync(listeners, logging, TimeProvider.System, stopping);
         await using var node = await NodeStartup.StartAsync(options, TimeProvider.System, logger, stopping);
         await ports.BindDebugAsync(options.DataDirectory, stopping);
-        await using (
-            var server = await ClientServer.StartAsync(
-                options,
-                ports,
-                tls,
-                new(node.Identity, node.Loop, () => node.Size, () => node.LastWrite, node.Defragment, audit),
-                lines,
-                stopping
-            )
-        )
+        await using (var server = await ClientServer.StartAsync(options, ports, tls, node, audit, lines, stopping))
         {
             using var compacting = new CancellationTokenSource();
             var compactor = new AutoCompactor(
@@ -137,7 +122,7 @@ public static class StoreProcess
                 TimeProvider.System,
                 logger
             ).RunAsync(compacting.Token);
-            var end = await ServeAsync(options, ports, node, server, logger, stopping);
+            var end = await ServeAsync(ports, node, server);
             await compacting.CancelAsync();
             await compactor;
             if (end is not null)
@@ -167,30 +152,23 @@ public static class StoreProcess
     }
 
     /// <summary>Null when told to stop, else why the member cannot go on.</summary>
-    static async Task<NodeExit?> ServeAsync(
-        ServerOptions options,
-        ClientPorts ports,
-        StoreNode node,
-        ClientServer server,
-        ILogger logger,
-        CancellationToken stopping
-    )
+    async Task<NodeExit?> ServeAsync(ClientPorts ports, StoreNode node, ClientServer server)
     {
         try
         {
-            await UnlessEndedAsync(ReadyAsync(options, node, stopping), node);
+            await UnlessEndedAsync(ReadyAsync(node), node);
             if (!node.Ended.IsCompleted && options.Integrity.AtStart)
-                await UnlessEndedAsync(CompareContentAsync(options, node, logger, stopping), node);
+                await UnlessEndedAsync(CompareContentAsync(node), node);
             if (!node.Ended.IsCompleted && !stopping.IsCancellationRequested)
             {
                 server.Admit();
                 foreach (var port in ports.Clients)
-                    LogServing(port, logger);
+                    LogServing(port);
                 foreach (var port in ports.Metrics)
                     StartupLog.ServingMetrics(logger, port.EndPoint.ToString()!);
                 if (ClientApi.PeerSecurityOf(options, node.Loop).Warning is { } warning)
                     StartupLog.PeersOpen(logger, warning);
-                LogServing(options, node.Identity, logger);
+                LogServing(node.Identity);
                 StartupLog.Ready(logger);
                 SystemdNotifier.NotifyReady(logger);
             }
@@ -210,17 +188,12 @@ public static class StoreProcess
     /// Before clients are let in. The leader may be lost on the way, and is asked again. Without a quorum there is
     /// nothing to compare: then clients are let in as <see cref="ReadyAsync"/> does it.
     /// </summary>
-    static async Task CompareContentAsync(
-        ServerOptions options,
-        StoreNode node,
-        ILogger logger,
-        CancellationToken stopping
-    )
+    async Task CompareContentAsync(StoreNode node)
     {
         while (!await node.Loop.CompareContentAtLeaderAsync(stopping))
         {
             await Task.Delay(ReadyPollInterval, stopping);
-            await ReadyAsync(options, node, stopping);
+            await ReadyAsync(node);
             if (node.Loop.HasLeader)
                 continue;
             StartupLog.ContentNotCompared(logger);
@@ -228,7 +201,7 @@ public static class StoreProcess
         }
     }
 
-    static void LogServing(SharedPort port, ILogger logger)
+    void LogServing(SharedPort port)
     {
         const string traffic = "grpc+http";
         if (port.Protocols.Contains(ClientProtocol.Tls))
@@ -237,7 +210,7 @@ public static class StoreProcess
             StartupLog.ServingInsecurely(logger, traffic, port.EndPoint.ToString()!);
     }
 
-    static void LogServing(ServerOptions options, MemberIdentity identity, ILogger logger) =>
+    void LogServing(MemberIdentity identity) =>
         StartupLog.Serving(
             logger,
             identity.MemberId.ToString(),
@@ -254,7 +227,7 @@ public static class StoreProcess
     /// that tell them why. Who has never been let into the cluster has nothing to serve, as in etcd: the others may
     /// refuse its certificate.
     /// </summary>
-    static async Task ReadyAsync(ServerOptions options, StoreNode node, CancellationToken stopping)
+    async Task ReadyAsync(StoreNode node)
     {
         var started = Stopwatch.GetTimestamp();
         while (!node.Ended.IsCompleted && (!IsKnown() || (!node.Loop.HasLeader && IsEarly())))
@@ -268,7 +241,7 @@ public static class StoreProcess
             && !self.ClientUrls.IsDefaultOrEmpty;
     }
 
-    static void LogStart(ServerOptions options, ILogger logger)
+    void LogStart()
     {
         foreach (var variable in UnknownVariables())
             StartupLog.VariableUnknown(logger, variable);

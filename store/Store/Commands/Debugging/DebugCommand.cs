@@ -57,22 +57,18 @@ static class DebugCommand
             );
         }
         catch (HttpRequestException exception)
-            when (exception.InnerException is SocketException { SocketErrorCode: SocketError.AccessDenied })
         {
             throw new ConfigurationException(
-                $"{dataDirectory} belongs to another user; run this as the member's user, or as root"
+                exception.InnerException switch
+                {
+                    SocketException { SocketErrorCode: SocketError.AccessDenied } =>
+                        $"{dataDirectory} belongs to another user; run this as the member's user, or as root",
+                    SocketException cause =>
+                        $"no member runs on {dataDirectory} ({cause.Message}); give the --data-dir of one"
+                            + " that runs, or look with `store inspect` at one that does not start",
+                    _ => exception.Message,
+                }
             );
-        }
-        catch (HttpRequestException exception) when (exception.InnerException is SocketException)
-        {
-            throw new ConfigurationException(
-                $"no member runs on {dataDirectory} ({exception.InnerException.Message}); give the --data-dir of one"
-                    + " that runs, or look with `store inspect` at one that does not start"
-            );
-        }
-        catch (HttpRequestException exception)
-        {
-            throw new ConfigurationException(exception.Message);
         }
     }
 }

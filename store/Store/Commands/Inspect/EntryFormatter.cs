@@ -12,23 +12,19 @@ static class EntryFormatter
 {
     const int KeyBytesMax = 80;
 
-    const string Unreadable = "no command (members pass over it)";
-
     /// <summary>"put", "transaction", "member added", ...</summary>
     public static string KindOf(Entry entry) =>
         entry.Kind == EntryKind.ConfigChange ? ChangeOf(entry)
         : entry.Data.IsEmpty ? "first entry of a leader"
         : LoggedCommand.TryRead(entry.Data) is { } command ? Name(command.OperationCase)
-        : Unreadable;
+        : "no command (members pass over it)";
 
     public static string Of(Entry entry)
     {
         if (entry.Kind == EntryKind.ConfigChange)
             return $"{ChangeOf(entry)}: {ConfigChange.Decode(entry.Data).Node}";
-        if (entry.Data.IsEmpty)
+        if (entry.Data.IsEmpty || LoggedCommand.TryRead(entry.Data) is not { } command)
             return KindOf(entry);
-        if (LoggedCommand.TryRead(entry.Data) is not { } command)
-            return Unreadable;
         var name = Name(command.OperationCase);
         return command.OperationCase switch
         {

@@ -24,7 +24,6 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
 
     static readonly TimeSpan ThawTimeout = TimeSpan.FromSeconds(5);
 
-    ulong cluster;
     volatile WatchReplayer? copy;
 
     /// <summary>When etcd was told to take no more writes.</summary>
@@ -40,7 +39,7 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
     public long? Revision => copy?.Revision;
 
     /// <summary>Of the etcd; zero until it has answered.</summary>
-    public ulong Cluster => cluster;
+    public ulong Cluster { get; private set; }
 
     /// <summary>Why it copies once more; null the first time.</summary>
     public string? RestartReason { get; private set; }
@@ -118,7 +117,7 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
 
     async Task<StagedDataDirectory> CopyAsync(CancellationToken stopping)
     {
-        (cluster, _) = await etcd.NewestAsync(stopping);
+        (Cluster, _) = await etcd.NewestAsync(stopping);
         var (clusterId, self, members) = InitialMembership.Of(member);
         // What an interrupted one has left.
         if (SnapshotRestore.IsDone(member.DataDirectory, member.WalDirectory, new(clusterId, self)))
@@ -147,7 +146,7 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
                 new(BumpRevision: 0, MarkCompacted: false)
             );
             log(
-                $"copied etcd's cluster {cluster:x} at revision {draft.Restored.Revision}:"
+                $"copied etcd's cluster {Cluster:x} at revision {draft.Restored.Revision}:"
                     + $" {draft.State.View.KeyCount} keys, {draft.Restored.Leases} leases"
             );
             return draft;
@@ -193,9 +192,9 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
         {
             await foreach (var response in etcd.WatchAsync(history.Revision + 1, cancellation))
             {
-                if (response.Header.ClusterId != cluster)
+                if (response.Header.ClusterId != Cluster)
                     throw new MigrationException(
-                        $"another cluster answers now, {response.Header.ClusterId:x} and not {cluster:x}; begin anew"
+                        $"another cluster answers now, {response.Header.ClusterId:x} and not {Cluster:x}; begin anew"
                     );
                 if (response.Canceled && response.CompactRevision > history.Revision)
                 {

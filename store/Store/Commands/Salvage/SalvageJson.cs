@@ -13,8 +13,9 @@ static class SalvageJson
         new JsonObject
         {
             ["complete"] = report.Losses.IsEmpty,
-            ["source"] = With(
-                Directory(report.Salvage.Source, report.Salvage.Identity),
+            ["source"] = Directory(
+                report.Salvage.Source,
+                report.Salvage.Identity,
                 ("members", report.View.Cluster.Members.Count),
                 ("corruptAlarm", report.HadCorruptAlarm)
             ),
@@ -24,8 +25,9 @@ static class SalvageJson
             ["recovered"] = Recovered(report),
             ["lost"] = Lost(report.Losses),
             ["unverifiedKeys"] = Array(report.Losses.UnverifiedKeys, Key),
-            ["output"] = With(
-                Directory(report.Salvage.Output, report.Identity),
+            ["output"] = Directory(
+                report.Salvage.Output,
+                report.Identity,
                 ("revision", report.Restored.Revision.Value),
                 ("compacted", report.IsCompacted)
             ),
@@ -67,16 +69,14 @@ static class SalvageJson
             ["otherMetadata"] = losses.Metadata.HasFlag(LostMetadata.Other),
         };
 
-    static JsonObject Directory(string path, DataOwner? owner) =>
-        new()
+    static JsonObject Directory(string path, DataOwner? owner, params (string Name, JsonNode Value)[] fields)
+    {
+        var json = new JsonObject
         {
             ["directory"] = path,
             ["clusterId"] = owner?.ClusterId.ToString("x", CultureInfo.InvariantCulture),
             ["memberId"] = owner?.Member.ToString(),
         };
-
-    static JsonObject With(JsonObject json, params (string Name, JsonNode Value)[] fields)
-    {
         foreach (var (name, value) in fields)
             json[name] = value;
         return json;
