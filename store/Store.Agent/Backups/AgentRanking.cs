@@ -1,4 +1,3 @@
-using System.Globalization;
 using Store.Agent.Members;
 
 namespace Store.Agent.Backups;
@@ -36,11 +35,8 @@ public static class AgentRanking
         {
             null => "not this agent's: its member has no leader, or is a learner",
             0 => "this agent's",
-            var place => string.Create(
-                CultureInfo.InvariantCulture,
-                $"that of the agent beside member {order[0]:x}; this one takes over when a backup is"
-                    + $" {place * TakeoverDelay.TotalSeconds} s late"
-            ),
+            var place => $"that of the agent beside member {order[0]:x}; this one takes over when a backup is"
+                + $" {place * TakeoverDelay.TotalSeconds} s late",
         };
 
     /// <param name="rank">As <see cref="RankOf"/> tells it.</param>

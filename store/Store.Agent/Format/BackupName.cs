@@ -23,11 +23,7 @@ static partial class BackupName
         VerificationFile = "/drill.json";
     const string IdTime = "yyyyMMdd'T'HHmmss'Z'";
 
-    public static string NewId(DateTimeOffset now, uint chance) =>
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $"{now.UtcDateTime.ToString(IdTime, CultureInfo.InvariantCulture)}-{chance:x8}"
-        );
+    public static string NewId(DateTimeOffset now, uint chance) => $"{now.UtcDateTime.ToString(IdTime)}-{chance:x8}";
 
     /// <summary>The time in an id, as text that sorts; empty for no id.</summary>
     public static string SecondOf(string id) => id.Split('-')[0];
@@ -51,14 +47,10 @@ static partial class BackupName
     public static string ManifestsOf(string folder) => folder + Manifests;
 
     public static string Of(Manifest manifest) =>
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $"{manifest.Folder}{Manifests}{manifest.To:D19}-{manifest.From:D19}-"
-                + $"{(manifest.IsFull ? "full" : "delta")}-{manifest.Id}{Extension}"
-        );
+        $"{manifest.Folder}{Manifests}{manifest.To:D19}-{manifest.From:D19}-"
+        + $"{(manifest.IsFull ? "full" : "delta")}-{manifest.Id}{Extension}";
 
-    public static string OfPart(string folder, string id, int number) =>
-        string.Create(CultureInfo.InvariantCulture, $"{folder}{Parts}{id}/{number:D5}");
+    public static string OfPart(string folder, string id, int number) => $"{folder}{Parts}{id}/{number:D5}";
 
     /// <summary>Of the last one.</summary>
     public static string VerificationOf(string folder) => folder + VerificationFile;

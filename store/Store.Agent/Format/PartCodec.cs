@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Store.Storage;
@@ -143,10 +142,7 @@ static class PartCodec
     }
 
     static byte[] Bound(ReadOnlySpan<byte> part, string backup, int number) =>
-        [
-            .. part[..HeaderBytes],
-            .. Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{backup}/{number}")),
-        ];
+        [.. part[..HeaderBytes], .. Encoding.UTF8.GetBytes($"{backup}/{number}")];
 
     static BackupException Damaged(string backup, int number, string how) =>
         new(BackupFailure.Damaged, $"part {number} of backup {backup} is damaged: {how}; restore from another backup");

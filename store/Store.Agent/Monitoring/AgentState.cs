@@ -90,14 +90,9 @@ sealed class AgentState
     public void RecordBackup(Manifest taken, TimeSpan took)
     {
         AgentMetrics.Took(taken, took);
+        var summary = BackupSummary.Of(taken);
         lock (gate)
-        {
-            status = status with
-            {
-                LastFull = taken.IsFull ? BackupSummary.Of(taken) : status.LastFull,
-                LastDelta = taken.IsFull ? status.LastDelta : BackupSummary.Of(taken),
-            };
-        }
+            status = taken.IsFull ? status with { LastFull = summary } : status with { LastDelta = summary };
     }
 
     public void RecordFailure(BackupException failure, DateTimeOffset now)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Store.Agent.Catalog;
 using Store.Agent.Format;
 
@@ -44,12 +43,9 @@ public static class RecoveryPlanner
             && (FindUnusableAfter(content, plan, target) ?? FindGapAfter(own, plan, target)) is { } newer
             ? throw new BackupException(
                 newer.Failure,
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{newer.Message}. Without it the newest state is of"
-                        + $" {plan.Moment.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}: to have that one, ask for revision"
-                        + $" {plan.Until}"
-                )
+                $"{newer.Message}. Without it the newest state is of"
+                    + $" {plan.Moment.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}: to have that one, ask for revision"
+                    + $" {plan.Until}"
             )
             : plan;
     }
@@ -136,12 +132,9 @@ public static class RecoveryPlanner
             ? null
             : new(
                 BackupFailure.Damaged,
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"there are newer backups, but those are missing of what was written from revision {plan.Until + 1}"
-                        + $" to {stranded.From}, where backup {stranded.Id} goes on: look for deleted objects in the"
-                        + $" location's versions, or in a copy of it"
-                )
+                $"there are newer backups, but those are missing of what was written from revision {plan.Until + 1}"
+                    + $" to {stranded.From}, where backup {stranded.Id} goes on: look for deleted objects in the"
+                    + $" location's versions, or in a copy of it"
             );
     }
 
@@ -162,12 +155,9 @@ public static class RecoveryPlanner
     static DateTimeOffset Last(IEnumerable<Manifest> backups) => backups.Max(backup => backup.Time);
 
     static string Describe(CatalogContent content, IGrouping<string, Manifest> cluster) =>
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $"{NameOf(content, cluster.First())} (last backed up"
-                + $" {Last(cluster).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}, revision"
-                + $" {cluster.Max(backup => backup.To)})"
-        );
+        $"{NameOf(content, cluster.First())} (last backed up"
+        + $" {Last(cluster).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}, revision"
+        + $" {cluster.Max(backup => backup.To)})";
 
     static BackupException NotFound(CatalogContent content, string? cluster) =>
         new(

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Store.Agent.Format;
 using Store.Storage;
 
@@ -36,7 +35,7 @@ sealed class ScratchFile : IDisposable
             space = scratch.Take(bytes);
             return;
         }
-        Path = string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{descriptor}");
+        Path = $"/proc/self/fd/{descriptor}";
     }
 
     /// <summary>To be opened as any file's, as often as one likes, until it is disposed of.</summary>

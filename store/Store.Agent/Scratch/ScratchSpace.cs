@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Store.Agent.Scratch;
 
 /// <summary>The folder for unfinished work, and how many bytes may lie there together. What would take more is refused
@@ -23,20 +21,16 @@ public sealed class ScratchSpace(string folder, long? bytesMax = null)
             if (bytesMax is { } most && bytes > most - taken)
                 throw new BackupException(
                     BackupFailure.Full,
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"{folder}: {MiB(bytes)} are needed for unfinished work, and {MiB(most - taken)} of"
-                            + $" {MiB(most)} are left; raise --scratch-limit (spec.backup.scratchSize) to four times"
-                            + $" the size of the store"
-                    )
+                    $"{folder}: {MiB(bytes)} are needed for unfinished work, and {MiB(most - taken)} of"
+                        + $" {MiB(most)} are left; raise --scratch-limit (spec.backup.scratchSize) to four times"
+                        + $" the size of the store"
                 );
             taken += bytes;
         }
         return new Part(this, bytes);
     }
 
-    internal static string MiB(long bytes) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(bytes / 1048576.0):0} MiB");
+    internal static string MiB(long bytes) => $"{Math.Ceiling(bytes / 1048576.0):0} MiB";
 
     sealed class Part(ScratchSpace space, long bytes) : IDisposable
     {

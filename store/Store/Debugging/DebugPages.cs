@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Store.Node.Replication;
@@ -56,7 +55,7 @@ sealed class DebugPages(RunningRequests running, INode loop)
         var requests = running.Now(request => RequestSteps.Now(request, loop.Timings));
         var text = new StringBuilder();
         var more = requests.Count == RunningRequests.ListedMax ? " or more" : "";
-        text.Append(CultureInfo.InvariantCulture, $"Requests that are running: {requests.Count}{more}");
+        text.Append($"Requests that are running: {requests.Count}{more}");
         text.Append(
             diskWait > TimeSpan.Zero
                 ? "; a write to this member's log has been on its way to the disk for"
@@ -67,7 +66,6 @@ sealed class DebugPages(RunningRequests running, INode loop)
             text.Append("AGE           STEP                       BYTES  FROM                      METHOD AND KEY\n");
         foreach (var request in requests)
             text.Append(
-                CultureInfo.InvariantCulture,
                 $"{GoDuration.Format(request.Age), -13} {request.Step, -24} {request.Bytes, 7}"
                     + $"  {request.From, -25} {request.Method} {request.Key}\n"
             );

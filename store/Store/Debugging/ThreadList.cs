@@ -49,7 +49,6 @@ static class ThreadList
                 .ThenByDescending(thread => thread.CpuSeconds)
         )
             text.Append(
-                CultureInfo.InvariantCulture,
                 $"{thread.Name, -15} {thread.CpuSeconds, 6:0.00} {thread.DeniedSeconds, 10:0.00}"
                     + $"   {thread.State, -8} {thread.WaitsFor}\n"
             );

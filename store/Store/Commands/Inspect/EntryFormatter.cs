@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Google.Protobuf;
 using Store.Raft;
@@ -77,9 +76,7 @@ static class EntryFormatter
     {
         var text = new StringBuilder("\"");
         foreach (var b in key.Span[..Math.Min(key.Length, KeyBytesMax)])
-            _ = b is >= (byte)' ' and <= (byte)'~'
-                ? text.Append((char)b)
-                : text.Append(CultureInfo.InvariantCulture, $"\\x{b:x2}");
+            _ = b is >= (byte)' ' and <= (byte)'~' ? text.Append((char)b) : text.Append($"\\x{b:x2}");
         return text.Append(key.Length > KeyBytesMax ? "...\"" : "\"").ToString();
     }
 }

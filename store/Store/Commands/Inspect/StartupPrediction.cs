@@ -1,4 +1,3 @@
-using System.Globalization;
 using Store.Node.Bootstrap;
 using Store.Raft;
 using Store.State;
@@ -78,11 +77,8 @@ static class StartupPrediction
             + (
                 missing == 0
                     ? "its state has all of its log"
-                    : string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"apply the last {missing} entries of its log, which its state does not have yet, as"
-                            + $" far as they are committed"
-                    )
+                    : $"apply the last {missing} entries of its log, which its state does not have yet, as"
+                        + $" far as they are committed"
             )
             + (
                 voters.SetEquals([identity.Member]) ? "; then serve at once, being the only voting member."

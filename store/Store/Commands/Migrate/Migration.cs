@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Store.Config;
 using Store.Node.Bootstrap;
 using Store.State;
@@ -106,11 +105,8 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
         var hash = await CompareAsync(draft.State, history, stopping);
         draft.Finish();
         log(
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"both hold the same after {Stopwatch.GetElapsedTime(frozen.Value).TotalSeconds:0.0} s:"
-                    + $" revision {history.Revision}, hash {hash}"
-            )
+            $"both hold the same after {Stopwatch.GetElapsedTime(frozen.Value).TotalSeconds:0.0} s:"
+                + $" revision {history.Revision}, hash {hash}"
         );
         return true;
     }

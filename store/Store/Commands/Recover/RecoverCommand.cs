@@ -115,7 +115,7 @@ static class RecoverCommand
     {
         var voters = candidate.Cluster.Members.Values.Count(member => !member.IsLearner);
         var alive = candidate
-            .Others.Where(member => !member.IsLearner && TcpProbe.AnyAccepts(member.PeerUrls))
+            .Others.Where(member => !member.IsLearner && member.PeerUrls.Any(TcpProbe.Accepts))
             .ToList();
         if (alive.Count == 0)
             return;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Store.Commands.Inspect;
 
 namespace Store.Commands.Recover;
@@ -42,11 +41,8 @@ static class RecoveryReport
         foreach (var one in candidates)
         {
             output.WriteLine(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{one.Name, -12} {one.LastTerm, 6} {one.LastIndex, 12} {one.Revision, 12} {one.Keys, 10}"
-                        + $"  {InspectionReport.Moment(one.LastWrite), -20}  {one.Directory}"
-                )
+                $"{one.Name, -12} {one.LastTerm, 6} {one.LastIndex, 12} {one.Revision, 12} {one.Keys, 10}"
+                    + $"  {InspectionReport.Moment(one.LastWrite), -20}  {one.Directory}"
             );
         }
         foreach (var (directory, _) in unusable)

@@ -7,9 +7,7 @@ static class TcpProbe
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
-    public static bool AnyAccepts(IEnumerable<string> urls) => urls.Any(Accepts);
-
-    static bool Accepts(string url)
+    public static bool Accepts(string url)
     {
         if (!Uri.TryCreate(url, UriKind.Absolute, out var address) || address.Host.Length == 0)
             return false;

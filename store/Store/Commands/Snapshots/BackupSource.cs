@@ -80,15 +80,8 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         {
             var cluster = content.Backups.Where(backup => backup.Folder == plan.Chain[0].Folder).ToList();
             var sound = await FallbackPlan.FindAsync(plan, damaged, cluster, reader, scratch, CancellationToken.None);
-            throw new BackupException(
-                e.Failure,
-                e.Message
-                    + Instead(
-                        sound,
-                        cluster.Count == content.Backups.Count ? null : RecoveryPlanner.NameOf(content, plan.Chain[0])
-                    ),
-                e
-            );
+            var name = cluster.Count == content.Backups.Count ? null : RecoveryPlanner.NameOf(content, plan.Chain[0]);
+            throw new BackupException(e.Failure, e.Message + Instead(sound, name), e);
         }
     }
 
@@ -101,12 +94,9 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         var end = sound.Chain[^1];
         // Revisions of several clusters differ.
         var among = cluster is null ? "" : $" --backup-cluster {cluster}";
-        return string.Create(
-                CultureInfo.InvariantCulture,
-                $"; the newest sound state before it is {(sound.Until == end.To ? "of" : "from before")}"
-                    + $" {end.Time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}: restore it with --to-revision"
-                    + $" {sound.Until}"
-            )
+        return $"; the newest sound state before it is {(sound.Until == end.To ? "of" : "from before")}"
+            + $" {end.Time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}: restore it with --to-revision"
+            + $" {sound.Until}"
             + among
             + (target is RecoveryTarget.Time ? " instead of --to-time" : "");
     }
