@@ -16,9 +16,6 @@ enum FlagKind
 /// default is refused.</param>
 sealed record Flag(string Name, FlagKind Kind, string Default, string Help, string? NotYet = null)
 {
-    /// <summary>Taken for etcd's sake: <see cref="Help"/> says why it changes nothing.</summary>
-    public bool IsIdle { get; init; }
-
     /// <summary>What the flag is called today; null when this is no old name.</summary>
     public string? NewName { get; init; }
 

@@ -12,9 +12,7 @@ static class IgnoredFlags
         OldDiscovery = "A discovery takes as long as its requests may.",
         OldProxy = "For the proxy of v2.";
 
-    public static IEnumerable<Flag> All => Declared.Select(flag => flag with { IsIdle = true });
-
-    static readonly IReadOnlyList<Flag> Declared =
+    public static readonly IReadOnlyList<Flag> All =
     [
         Number("snapshot-count", "10000", "The log is cut by what members may need."),
         Number("max-snapshots", "5", "Snapshots are kept only while they are sent."),

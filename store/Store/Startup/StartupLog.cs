@@ -5,16 +5,11 @@ namespace Store.Startup;
 /// <summary>Log messages of startup and shutdown. They match etcd's where operators search for them.</summary>
 static partial class StartupLog
 {
-    /// <summary>A line whose text is known at run time alone, or whose fields have names that no parameter can
-    /// have.</summary>
-    /// <param name="name">What the field "caller" has after its slash.</param>
-    public static void Write(
-        ILogger logger,
-        LogLevel level,
-        string name,
-        string message,
-        KeyValuePair<string, object?>[] fields
-    ) => logger.Log(level, new EventId(0, name), fields, null, (_, _) => message);
+    /// <summary>Not generated, because its fields have names that no parameter can have.</summary>
+    public static void Starting(ILogger logger, KeyValuePair<string, object?>[] fields) =>
+        logger.Log(LogLevel.Information, new EventId(0, nameof(Starting)), fields, null, (_, _) =>
+            "starting an etcd server"
+        );
 
     [LoggerMessage(
         Level = LogLevel.Warning,

@@ -252,13 +252,8 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
             StartupLog.HostDetected(logger, host.ToString());
         StartupLog.PeerListeners(logger, options.ListenPeerUrls.Select(url => url.OriginalString));
         StartupLog.ClientListeners(logger, options.ListenClientUrls.Select(url => url.OriginalString));
-        StartupLog.Write(
-            logger,
-            LogLevel.Information,
-            "Starting",
-            "starting an etcd server",
-            StartupLogFields.Of(options, Directory.Exists(Path.Combine(options.DataDirectory, "member")))
-        );
+        var isInitialized = Directory.Exists(Path.Combine(options.DataDirectory, "member"));
+        StartupLog.Starting(logger, StartupLogFields.Of(options, isInitialized));
         if (options.QuotaBytes == ServerOptions.QuotaDefaultBytes)
             StartupLog.DefaultQuota(logger, options.QuotaBytes, ByteSize.Of(options.QuotaBytes));
         else if (options.QuotaBytes > 0)

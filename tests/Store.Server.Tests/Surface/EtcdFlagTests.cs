@@ -21,7 +21,5 @@ public class EtcdFlagTests
 
     [Fact]
     public void A_flag_that_changes_nothing_says_why() =>
-        Assert.All(FlagTable.All.Where(flag => flag.IsIdle), flag =>
-            Assert.EndsWith(".", flag.Help, StringComparison.Ordinal)
-        );
+        Assert.All(IgnoredFlags.All, flag => Assert.EndsWith(".", flag.Help, StringComparison.Ordinal));
 }

@@ -6,12 +6,11 @@ using Store.Storage;
 namespace Store.Commands.Recover;
 
 /// <summary>A data directory that could become the only member, with its whole log applied.</summary>
-/// <param name="LastTerm">Of the newest entry in the log; <paramref name="Term"/> may be later.</param>
+/// <param name="LastTerm">Of the newest entry in the log.</param>
 /// <param name="LastWrite">See <see cref="WriteAheadLog.LastWriteIn"/>.</param>
 sealed record RecoveryCandidate(
     string Directory,
     DataOwner Identity,
-    Term Term,
     Term LastTerm,
     LogIndex LastIndex,
     Revision Revision,
@@ -74,7 +73,6 @@ sealed record RecoveryCandidate(
             return new(
                 directory.Path,
                 identity,
-                log.HardState.Term,
                 state.AppliedTerm,
                 state.Applied,
                 state.View.Revision,
