@@ -22,10 +22,7 @@ public abstract class RpcMethod
         ImmutableArray<string> routes
     )
     {
-        Descriptor = request
-            .File.Services.SelectMany(service => service.Methods)
-            .SingleOrDefault(method => method.InputType == request && TypeOf(method) == type)
-            ?? throw new ArgumentException($"no {type} method takes {request.FullName}", nameof(request));
+        Descriptor = FindDescriptor(request, type);
         (Type, Access, Traits, Routes) = (type, access, traits, routes);
         Path = $"/{Descriptor.Service.FullName}/{Descriptor.Name}";
         Flow = type == MethodType.Unary ? FlowClass.Limited : FlowClass.LongRunning;
@@ -82,6 +79,17 @@ public abstract class RpcMethod
     public abstract AuditSubject? AuditSubjectOf(IMessage request);
 
     public abstract ValueTask<RpcResult> InvokeAsync(RpcCall call);
+
+    static MethodDescriptor FindDescriptor(MessageDescriptor request, MethodType type)
+    {
+        var methods = request.File.Services.SelectMany(service => service.Methods);
+        var matches = methods.Where(method => method.InputType == request && TypeOf(method) == type).ToList();
+        return matches.Count == 1
+            ? matches[0]
+            : throw new InvalidOperationException(
+                $"exactly one {type} RPC in {request.File.Name} must take {request.Name}, but {matches.Count} do"
+            );
+    }
 
     static MethodType TypeOf(MethodDescriptor method) =>
         (method.IsClientStreaming, method.IsServerStreaming) switch
