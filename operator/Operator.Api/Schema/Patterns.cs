@@ -33,10 +33,6 @@ static class Patterns
     /// <summary>In the data of a Secret or ConfigMap, of at most 253 characters.</summary>
     public const string DataKey = "^[-._a-zA-Z0-9]+$";
 
-    /// <summary>A count and a unit that Go, the store's flags and CEL's durations all read, such as 90s: up to a
-    /// hundred years or so, as more than 292 are none for them.</summary>
-    public const string Duration = "^([1-9][0-9]{0,5}h|[1-9][0-9]{0,7}m|[1-9][0-9]{0,8}s)$";
-
     /// <summary>Of a container, with or without tag and digest, of at most 512 characters.</summary>
     public const string Image = "^[a-z0-9]+([._:/-]+[a-z0-9]+)*(:[A-Za-z0-9_][A-Za-z0-9_.-]*)?(@sha256:[0-9a-f]{64})?$";
 
