@@ -223,6 +223,7 @@ sealed class EngineFlusher(
             stopping = true;
             Monitor.Pulse(gate);
         }
-        thread?.Join();
+        if (thread is { IsAlive: true })
+            thread.Join();
     }
 }

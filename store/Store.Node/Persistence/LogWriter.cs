@@ -102,6 +102,7 @@ sealed class LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Except
         lock (gate)
             stopping = true;
         wakeup.Set();
-        thread?.Join();
+        if (thread is { IsAlive: true })
+            thread.Join();
     }
 }
