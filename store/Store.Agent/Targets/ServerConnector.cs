@@ -35,13 +35,16 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
     /// <summary>An invalid certificate fails the handshake with a <see cref="BackupException"/> that says
     /// why.</summary>
     public SslClientAuthenticationOptions SslOptions(bool insecureSkipVerify) =>
-        TlsClient.Options(certificate: null, caFile is null ? null : () => CertificateFiles.ReadCas(caFile), server =>
-            server.IsValid || insecureSkipVerify
-                ? true
-                : throw new BackupException(
-                    BackupFailure.Unreachable,
-                    $"the certificate of {server.Host} {Explain(server)}"
-                )
+        TlsClient.Options(
+            certificate: null,
+            caFile is null || insecureSkipVerify ? null : () => CertificateFiles.ReadCas(caFile),
+            server =>
+                server.IsValid || insecureSkipVerify
+                    ? true
+                    : throw new BackupException(
+                        BackupFailure.Unreachable,
+                        $"the certificate of {server.Host} {Explain(server)}"
+                    )
         );
 
     string Explain(ServerCertificate server) =>

@@ -17,7 +17,9 @@ public sealed partial class MemberListJson : JsonSerializerContext
 
     /// <exception cref="JsonException">The body is not a member list.</exception>
     public static IReadOnlyList<ClusterMember> Parse(byte[] json) =>
-        [.. (JsonSerializer.Deserialize(json, Default.MemberItemArray) ?? []).Select(ToMember)];
+        JsonSerializer.Deserialize(json, Default.MemberItemArray) is { } items && items.All(item => item is { Id: > 0 })
+            ? [.. items.Select(ToMember)]
+            : throw new JsonException("expected a list of members with IDs");
 
     static MemberItem ToItem(ClusterMember member) =>
         new(member.Id.Value, [.. member.PeerUrls], member.IsLearner, member.Name, [.. member.ClientUrls]);
