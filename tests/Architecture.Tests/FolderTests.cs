@@ -64,8 +64,8 @@ public sealed partial class FolderTests
         Assert.NotEmpty(types);
         return from type in types
             from target in type.Dependencies.Select(dependency => dependency.Target)
-            // A generic parameter has no namespace.
-            where target.Namespace is not null
+            // ArchUnitNET gives a generic parameter no namespace, or that of any type that has one of this name.
+            where target is { IsGenericParameter: false, Namespace: not null }
             select new Reference(type.Namespace.FullName, target.Namespace.FullName, $"{type.Name} uses {target.Name}");
     }
 
