@@ -17,7 +17,8 @@ sealed record ResourceKind(string Group, string Version, string Kind, string Plu
     public string Path(string? @namespace, string? name = null, string? subresource = null)
     {
         var root = Group.Length == 0 ? $"api/{Version}" : $"apis/{Group}/{Version}";
-        string?[] segments = [root, @namespace is null ? null : $"namespaces/{@namespace}", Plural, name, subresource];
+        var scope = string.IsNullOrEmpty(@namespace) ? null : $"namespaces/{@namespace}";
+        string?[] segments = [root, scope, Plural, name, subresource];
         return string.Join('/', segments.OfType<string>());
     }
 
