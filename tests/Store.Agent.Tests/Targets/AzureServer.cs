@@ -78,7 +78,7 @@ public sealed class Azurite : IAsyncDisposable
                     "npm",
                     ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix", folder],
                     null,
-                    TimeSpan.FromMinutes(3),
+                    TimeSpan.FromMinutes(10),
                     cancellationToken: cancellationToken
                 )
             ).Succeeded();
