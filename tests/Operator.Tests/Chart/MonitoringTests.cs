@@ -57,12 +57,10 @@ public sealed partial class MonitoringTests
     [Fact]
     public void Alerts_and_dashboards_name_no_metric_of_ours_that_does_not_exist()
     {
-        var telemetry =
-            string.Concat(
-                Directory
-                    .GetFiles(Repository.At("operator", "Operator.Controller"), "*.cs", SearchOption.AllDirectories)
-                    .Select(File.ReadAllText)
-            ) + File.ReadAllText(Repository.At("store", "Store.Agent", "Monitoring", "AgentMetrics.cs"));
+        // The references are generated from the registered instruments, and their own tests keep them current.
+        var references =
+            File.ReadAllText(Repository.At("operator", "docs", "reference.md"))
+            + File.ReadAllText(Repository.At("store", "docs", "reference.md"));
         var texts = Expressions().Append(File.ReadAllText(Path.Combine(Monitoring, "rules.yaml")));
         var named = texts
             .SelectMany(text => OwnMetric().Matches(text))
@@ -70,7 +68,7 @@ public sealed partial class MonitoringTests
             .Distinct()
             .ToList();
         Assert.NotEmpty(named);
-        Assert.All(named, metric => Assert.Contains($"\"{metric}\"", telemetry, StringComparison.Ordinal));
+        Assert.All(named, metric => Assert.Contains($"`{metric}`", references, StringComparison.Ordinal));
     }
 
     /// <summary>Every process has some of the metrics that it shows, such as its memory.</summary>
