@@ -26,7 +26,7 @@ public sealed class LargeListTests
         Assert.Equal(
             "the PersistentVolumeClaims with storecluster.io/cluster=orders have more than 1 MiB together;"
                 + " delete those that are not the operator's",
-            answer.Error?.Message
+            answer.Error?.Detail
         );
     }
 

@@ -25,7 +25,7 @@ public sealed class KubeApiTests
         Assert.Null(answer.Value);
         Assert.Equal(
             (HttpStatusCode.NotFound, $"no Secret can have the name \"{name}\""),
-            (answer.Error!.Status, answer.Error.Message)
+            (answer.Error!.Status, answer.Error.Detail)
         );
         Assert.True((await server.Api.GetClusterWideAsync<V1PersistentVolume>(name, stop)).Error?.NotFound);
         Assert.True((await server.Api.GetAsync<V1Lease>(new ObjectKey(name, "operator"), stop)).Error?.NotFound);
