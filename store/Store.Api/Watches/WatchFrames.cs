@@ -18,7 +18,9 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     const int VarintBytesMax = 10;
 
     // Field numbers and wire types in etcdserverpb.WatchResponse and mvccpb.Event.
-    const byte EventTag = 11 << 3 | 2;
+    const byte WatchIdTag = 2 << 3,
+        FragmentTag = 7 << 3,
+        EventTag = 11 << 3 | 2;
     const byte EventTypeTag = 1 << 3,
         KeyValueTag = 2 << 3 | 2,
         PreviousTag = 3 << 3 | 2;
@@ -26,8 +28,11 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     /// <summary>A larger buffer was for a large event, and goes with that.</summary>
     const int KeptBytesMax = 64 << 10;
 
-    /// <summary>Reused for the fields that precede the events of each response.</summary>
+    // All watchers of one revision get the same header. Encoding it for each of them costs 15 % of the throughput.
     readonly WatchResponse envelope = new() { Header = new() };
+    readonly byte[] header = new byte[2 + 5 * (1 + VarintBytesMax)];
+    (Revision, Term, NodeId)? headerOf;
+    int headerBytes;
 
     byte[] buffer = [];
     int length;
@@ -64,12 +69,24 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
             CompactRevision = answer.Kind == WatchAnswerKind.Compacted ? answer.CompactRevision.Value : 0,
             CancelReason = ReasonOf(answer),
         };
-        WriteStart(notice, eventBytes: 0);
+        var size = notice.CalculateSize();
+        WritePrefix(size, size);
+        notice.WriteTo(buffer.AsSpan(length, size));
+        length += size;
     }
 
     /// <summary>The start of a response; exactly the announced bytes of events must follow.</summary>
-    public void WriteEventsStart(long watchId, Revision revision, RaftStatus raft, bool moreFollows, long eventBytes) =>
-        WriteStart(Envelope(watchId, revision, raft, moreFollows), eventBytes);
+    public void WriteEventsStart(long watchId, Revision revision, RaftStatus raft, bool moreFollows, long eventBytes)
+    {
+        var size = EnvelopeBytes(watchId, revision, raft) + (moreFollows ? 2 : 0);
+        WritePrefix(size + eventBytes, size);
+        header.AsSpan(0, headerBytes).CopyTo(buffer.AsSpan(length));
+        length += headerBytes;
+        if (watchId != 0)
+            WriteField(WatchIdTag, (ulong)watchId);
+        if (moreFollows)
+            WriteField(FragmentTag, 1);
+    }
 
     public void WriteEvent(in WatchEvent change, bool withPrevious)
     {
@@ -84,8 +101,12 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     }
 
     /// <summary>What the response takes without its events.</summary>
-    public int EnvelopeBytes(long watchId, Revision revision, RaftStatus raft) =>
-        Envelope(watchId, revision, raft, moreFollows: false).CalculateSize();
+    public int EnvelopeBytes(long watchId, Revision revision, RaftStatus raft)
+    {
+        if (headerOf != (revision, raft.Term, raft.Leader))
+            EncodeHeader(revision, raft);
+        return headerBytes + (watchId == 0 ? 0 : 1 + Varint.Size((ulong)watchId));
+    }
 
     /// <summary>What the event takes in a response, tag and length included.</summary>
     public static int EventFieldBytes(in WatchEvent change, bool withPrevious) =>
@@ -98,21 +119,21 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
 
     static int FieldBytes(int bytes) => 1 + Varint.Size((ulong)bytes) + bytes;
 
-    WatchResponse Envelope(long watchId, Revision revision, RaftStatus raft, bool moreFollows)
+    void EncodeHeader(Revision revision, RaftStatus raft)
     {
         identity.Stamp(envelope.Header, raft);
-        (envelope.Header.Revision, envelope.WatchId, envelope.Fragment) = (revision.Value, watchId, moreFollows);
-        return envelope;
+        envelope.Header.Revision = revision.Value;
+        (headerOf, headerBytes) = ((revision, raft.Term, raft.Leader), envelope.CalculateSize());
+        envelope.WriteTo(header.AsSpan(0, headerBytes));
     }
 
-    void WriteStart(WatchResponse response, long eventBytes)
+    /// <param name="nextBytes">The part of the message that the caller writes next.</param>
+    void WritePrefix(long messageBytes, int nextBytes)
     {
-        var size = response.CalculateSize();
-        Reserve(GrpcFrame.PrefixBytes + size);
+        Reserve(GrpcFrame.PrefixBytes + nextBytes);
         buffer[length] = 0;
-        BinaryPrimitives.WriteUInt32BigEndian(buffer.AsSpan(length + 1), checked((uint)(size + eventBytes)));
-        response.WriteTo(buffer.AsSpan(length + GrpcFrame.PrefixBytes, size));
-        length += GrpcFrame.PrefixBytes + size;
+        BinaryPrimitives.WriteUInt32BigEndian(buffer.AsSpan(length + 1), checked((uint)messageBytes));
+        length += GrpcFrame.PrefixBytes;
     }
 
     void WriteField(byte tag, ulong value)
